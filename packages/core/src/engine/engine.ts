@@ -33,13 +33,13 @@ export type EngineView = Pick<
 export abstract class Engine {
   /** The request pipeline of the current role. */
   abstract readonly pipeline: Pipeline;
-  /** Undefined on a standalone server. */
+  /** This server's Zab state machine; undefined on a standalone server. */
   abstract readonly zab: ZabNode | undefined;
   protected readonly options: ReplicaOptions;
   protected readonly random: () => number;
   protected readonly snapshots: Snapshots;
   protected state: RestoredState;
-  /** Defined on a leader or standalone server. */
+  /** Deletes empty containers and expired TTL nodes; defined only on a leader or standalone server. */
   protected reaper: Reaper | undefined;
   protected now = 0;
   protected wall = 0;
@@ -140,12 +140,12 @@ export abstract class Engine {
     this.#host.halt(reason);
   }
 
-  /** The host stops: this server will not learn the outcome of the writes in flight. */
+  /** Called when the server shuts down: tells the audit log that the outcome of the writes in flight is unknown. */
   stopped(): void {
     this.pipeline.ctx.audit?.abandon();
   }
 
-  // Queries.
+  // Read-only accessors for the host.
 
   get isHalted(): boolean {
     return this.#isHalted;

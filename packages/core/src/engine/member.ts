@@ -47,11 +47,11 @@ export interface Recovered {
   readonly replayed: number;
   readonly epochs: Epochs;
   readonly roster?: RosterRecord;
-  /** The server may have lost acknowledged state, and must not vote until it is synchronized. */
+  /** True if the server may have lost acknowledged state, and must not vote until it is synchronized. */
   readonly isUnknown: boolean;
   /** The restored state may be wrong: it is not served, and a leader's snapshot replaces it. Implies `isUnknown`. */
   readonly isSuspect?: boolean;
-  /** There is no snapshot on disk. */
+  /** True if there is no snapshot on disk. */
   readonly isEmpty: boolean;
 }
 
@@ -116,7 +116,7 @@ export class Member extends Engine implements Application {
     this.pipeline.connections.hold();
   }
 
-  /** The role ends when everything in flight was answered or has timed out. */
+  /** Completes a step-down: ends the role once all requests in flight are answered or have timed out. */
   #finishStepDown(): void {
     if (this.#stepDown === undefined) return;
     if (this.zab.isServing && this.#stepDown.mustWait(this.now, this.pipeline.outstandingCount)) return;
@@ -134,7 +134,7 @@ export class Member extends Engine implements Application {
     this.#pendingHandover.announce(over, epoch, this.now);
   }
 
-  // Inputs.
+  // Handling of input events from the host.
 
   protected override handle(input: Input): void {
     switch (input.kind) {
@@ -187,7 +187,7 @@ export class Member extends Engine implements Application {
     if (deadline < Infinity) this.#host.wakeAt(deadline);
   }
 
-  // The state machine, as Zab drives it.
+  // The `Application` interface, through which Zab drives the state machine.
 
   get applied(): Zxid {
     return this.state.tree.lastZxid;

@@ -28,7 +28,10 @@ export class PendingHandover {
     this.deadline = now + this.#keptMs;
   }
 
-  /** Ends the wait. Returns the session owners if the new role is the announced one and began in time. */
+  /**
+   * Ends the wait for a leader handover. Returns the session owners if the new role is the announced one and began in
+   * time.
+   */
   take(leader: number, epoch: number, now: number): Owners | undefined {
     const { over, epoch: ended } = this.#announced ?? {};
     const isInTime = now < this.deadline;

@@ -8,14 +8,13 @@ import { peekType, readTxnPayload, txnHeaderBytes } from '../log/txn-codec.ts';
 import { UnreadableTxn } from '../zab/learning/learner-safety.ts';
 
 /**
- * Returns the configuration in the transaction of a reconfiguration.
- *
- * @throws UnreadableTxn for a transaction that could not be applied.
+ * Validates a received transaction. Returns its configuration if it is a reconfig. Throws UnreadableTxn if it could not
+ * be applied.
  */
 export function checkTxn(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined {
   try {
     const { header, txn } = readTxnPayload(payload, 0, payload.length, 'inPlace');
-    if (header.zxid !== zxid) throw new ProtocolError(`the payload has zxid ${formatZxid(header.zxid)}`);
+    if (header.zxid !== zxid) throw new ProtocolError(`its header has another zxid, ${formatZxid(header.zxid)}`);
     return configIn(txn);
   } catch (error) {
     if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;

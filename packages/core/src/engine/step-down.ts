@@ -37,7 +37,7 @@ export class StepDown {
     return now < this.#until && (outstanding > 0 || this.isAwaitingLearners(now));
   }
 
-  /** Time of the next check. */
+  /** The next time at which the step-down must check its timeouts. */
   deadline(now: number): number {
     return this.#answersUntil > now ? this.#answersUntil : this.#until;
   }

@@ -52,7 +52,7 @@ export class Pipeline implements Next {
   readonly connections: Connections;
   readonly cachedReads: CachedReads;
   readonly sessions: Sessions;
-  /** Defined on a leader or standalone server. */
+  /** The stage that proposes writes; defined only on a leader or standalone server. */
   readonly proposals: Proposals | undefined;
   /** Forwards requests to the leader. Idle unless this server is a learner. */
   readonly learner: LearnerSide;
@@ -231,7 +231,7 @@ export class Pipeline implements Next {
 
   /** On a learner: applies the next committed transaction, and replies if a client of this server waits for it. */
   deliver(header: TxnHeader, txn: Txn): void {
-    invariant(this.proposals === undefined, 'a leader applies what it has proposed itself');
+    invariant(this.proposals === undefined, 'only a learner is delivered transactions from a leader');
     invariant(header.zxid > this.ctx.tree.lastZxid, 'transactions are applied in order', header);
     const ended = txn.kind === 'closeSession' ? this.ctx.sessions.get(header.clientId) : undefined;
     this.learner.deliver(header, txn);

@@ -22,7 +22,10 @@ export class Configuration {
   #active: EnsembleConfig;
   /** The proposed configuration. Ignored unless it is newer than `#active`. */
   #next: EnsembleConfig;
-  /** Learned from election notifications and not yet confirmed by a leader. Overrides `#active`, in memory only. */
+  /**
+   * A configuration learned from election notifications and not yet confirmed by a leader. Overrides `#active`, in
+   * memory only.
+   */
   #unconfirmed: EnsembleConfig | undefined;
   readonly #keep: (which: 'next' | 'active', config: EnsembleConfig) => void;
 
@@ -39,7 +42,7 @@ export class Configuration {
     this.#keep = keep;
   }
 
-  /** Call before the history gains this configuration. */
+  /** Records a proposed configuration if it is newer. Call before logging the transaction or snapshot that holds it. */
   propose(config: EnsembleConfig): void {
     if (config.version > this.#next.version) this.#setNext(config);
   }
@@ -88,7 +91,10 @@ export class Configuration {
     this.#keep('active', config);
   }
 
-  /** A proposal is dropped by overwriting its file with the active configuration, or it would be back at the next start. */
+  /**
+   * Sets the proposed configuration. To drop one, its file is overwritten with the active configuration; otherwise the
+   * next start would load the proposal again.
+   */
   #setNext(config: EnsembleConfig): void {
     const newer = (one: EnsembleConfig): EnsembleConfig => (one.version > this.#active.version ? one : this.#active);
     const next = newer(config);

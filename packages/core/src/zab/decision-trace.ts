@@ -26,7 +26,7 @@ export interface Decision {
 
 const eventsKept = 4096;
 
-/** Batches whose proposal time is kept, to measure ACK and commit latency. */
+/** Number of recent batches whose proposal time is kept, to measure ACK and commit latency. */
 const proposalsKept = 1024;
 
 export class DecisionTrace {

@@ -6,9 +6,9 @@ import type { DiskOp } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 
 interface PendingOp {
-  /** Updates the state in memory, even if the role has changed. */
+  /** Updates in-memory state when the disk operation completes, even if the server's role has changed. */
   readonly record: () => void;
-  /** The continuation. Skipped if the role has changed. */
+  /** Runs when the disk operation is durable, unless the server's role has changed since it was requested. */
   readonly then: () => void;
 }
 
@@ -21,7 +21,7 @@ export class DiskOps {
   readonly #pending = new Map<DiskOp, PendingOp>();
   readonly #whenLogged: (() => void)[] = [];
 
-  /** Cancels the continuations of the previous role. */
+  /** Cancels the previous role's pending callbacks for disk operations. */
   nextTerm(): void {
     this.#term++;
   }

@@ -28,7 +28,7 @@ export class Divergence {
   #loggedAt = -Infinity;
   /** Voters that reported divergence from this leader, and have not taken its snapshot since. */
   readonly #divergedVoters = new Set<number>();
-  /** If set, the next SNAP moves the old files aside for diagnosis instead of deleting them. */
+  /** If set, the next SNAP moves the local snapshots and logs aside for diagnosis instead of deleting them. */
   mustKeep = false;
 
   constructor(known: MemberState, term: Term) {
@@ -36,7 +36,7 @@ export class Divergence {
     this.#term = term;
   }
 
-  /** False if the state was already replaced recently. */
+  /** False if a divergence already made this server resync from a snapshot within the last `againMs`. */
   get mayReplace(): boolean {
     return this.#known.now - this.#foundAt >= againMs;
   }
@@ -83,7 +83,7 @@ export class Divergence {
     this.#term.leaveFor(replacement.ask(now), `the local history has diverged from leader ${leader}`);
   }
 
-  /** On a leader: clears the report of a learner that has taken its snapshot. */
+  /** On a leader: clears a learner's divergence report once it has installed this leader's snapshot. */
   agreed(learner: number): void {
     this.#divergedVoters.delete(learner);
   }
@@ -95,7 +95,10 @@ export class Divergence {
     this.mustKeep = false;
   }
 
-  /** Restores this server's vote if the leader that it diverged from has given up its own. Returns whether it did. */
+  /**
+   * Restores this server's right to vote if the former leader whose data differed reports that it has discarded that
+   * data. Returns true if the vote was restored.
+   */
   received(from: number, { state, zxid }: Notification): boolean {
     if (from !== this.#leader || state !== 'looking' || zxid !== zxidNone) return false;
     this.#leader = undefined;
@@ -105,7 +108,7 @@ export class Divergence {
     return true;
   }
 
-  /** This server neither votes nor serves until a snapshot has replaced its state. */
+  /** Marks the local data as wrong: this server neither votes nor serves until a snapshot has replaced it. */
   giveUp(leader?: number): void {
     this.#leader = leader;
     this.#known.isUnknown = this.mustKeep = true;

@@ -13,7 +13,7 @@ import type { MemberState } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
 import type { Term } from './zab.ts';
 
-/** Upper bound of ids, so that they fit the zxid field of a packet. */
+/** Upper bound of history ids, so that they fit the zxid field of a packet. */
 const idLimit = 2 ** 40;
 
 const whatToDo =
@@ -41,7 +41,7 @@ export class HistoryIdentity {
     this.#random = random;
   }
 
-  /** The id as stored and sent with ACKEPOCH: negative until it is committed. */
+  /** The history id as stored and sent with ACKEPOCH: negative until it is committed. */
   get signedId(): number {
     return this.#id;
   }
@@ -62,9 +62,9 @@ export class HistoryIdentity {
     return signedId > 0 && signedId !== this.number && (this.isCommitted || (isChosen && this.#id !== 0));
   }
 
-  // Leader side.
+  // Handling of the history id on a leader.
 
-  /** After a quorum of ACKEPOCH: adopts or draws the id, and stores it before calling `then`. */
+  /** After a quorum of ACKEPOCH: adopts an existing history id or generates one, stores it, then calls `then`. */
   choose(promised: readonly LearnerProgress[], then: () => void): void {
     const { epochs, quorums, options } = this.#known;
     const keeping = promised.filter(({ historyId }) => historyId !== undefined);
@@ -80,12 +80,15 @@ export class HistoryIdentity {
     this.accept(Math.abs(chosen), then);
   }
 
-  /** Commits the id, once a quorum has stored it. */
+  /** Commits the history id, once a quorum has stored it. */
   commit(): void {
     this.keep(this.number);
   }
 
-  /** Records a learner with another id. True if a quorum has that id, so that this server must not lead. */
+  /**
+   * Records a learner rejected for a different history id. Returns true if a quorum has that id, in which case this
+   * server must not lead.
+   */
   refused(sid: number, signedId: number, isServing: boolean): boolean {
     const { quorums } = this.#known;
     const isVoter = quorums.isVoter(sid);
@@ -107,9 +110,9 @@ export class HistoryIdentity {
     return now - (this.#others.get(sid)?.at ?? -Infinity) < 2 * options.initLimitMs;
   }
 
-  // Learner side.
+  // Handling of the history id on a learner.
 
-  /** Stores the leader's id as accepted, before NEWLEADER is acknowledged. */
+  /** Stores the leader's history id as accepted, before NEWLEADER is acknowledged. */
   accept(number: number, then: () => void): void {
     if (number === 0 || number === this.number) return then();
     invariant(!this.isCommitted, 'a committed history id never changes', { number, own: this.#id });
@@ -117,7 +120,7 @@ export class HistoryIdentity {
     this.#disk.writeEpoch('historyId', this.#id, then);
   }
 
-  /** Stores an id as committed. */
+  /** Stores the history id `number` as committed. */
   keep(number: number): void {
     if (number === 0 || number === this.#id) return;
     this.#id = number;
@@ -125,8 +128,8 @@ export class HistoryIdentity {
   }
 
   /**
-   * Leaves a leader with another id. `isEstablished`: the leader claims a quorum. This server gives up its vote only if
-   * other followers confirm that, because any briefly elected server could make the claim.
+   * Leaves a leader whose history id differs from ours. `isEstablished`: the leader claims a quorum. This server gives
+   * up its vote only if other followers confirm that, because any briefly elected server could make the claim.
    */
   leaveForeignLeader(leader: number, number: number, isEstablished: boolean): void {
     const facts = { leader, history: number.toString(16), own: this.number.toString(16) };

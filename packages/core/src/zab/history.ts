@@ -7,7 +7,7 @@ import type { Entry } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 
 export interface HistoryLimits {
-  /** Entries to keep. Only committed ones are dropped. */
+  /** Number of recent transactions to keep in memory. Only committed ones are evicted. */
   readonly entries: number;
   /** Size above which committed entries are dropped, even if fewer than `entries` remain. */
   readonly bytes: number;
@@ -29,7 +29,10 @@ const backoffResetMs = 10 * 60_000;
 
 /** A pending request for a SNAP. It outlives the leader, because the next one may send the same bad transaction. */
 export class Replacement {
-  /** `stuck`: this history could not be continued. `wrong`: the state itself may be wrong, and is not served. */
+  /**
+   * Why a SNAP is needed. `stuck`: the local history cannot be continued. `wrong`: the data tree may be wrong, so it is
+   * not served.
+   */
   cause: 'stuck' | 'wrong' | undefined;
   /**
    * A TRUNC that failed, and the epoch of its leader. A snapshot is requested only in that epoch, which is already
@@ -39,7 +42,7 @@ export class Replacement {
   #backoffMs = 0;
   #since = -Infinity;
 
-  /** Clears `stuck`: a server that serves again is past the unreadable transaction. */
+  /** Cancels a snapshot request caused by an unreadable transaction (`stuck`), once this server serves again. */
   established(): void {
     if (this.cause === 'stuck') this.cause = undefined;
   }
@@ -85,8 +88,9 @@ export class History {
   }
 
   /**
-   * No leader's history may end before this. It equals `committed`, unless that is the start of an epoch: an Apache
-   * leader labels snapshots so until its first commit, while others know the same state by its last transaction.
+   * The last committed transaction, which every leader's history must include. It equals `committed`, unless that is an
+   * epoch's start zxid: an Apache leader labels snapshots with that zxid until its first commit, while other servers
+   * know the same state by its last transaction.
    */
   get committedTxn(): Zxid {
     return this.#committedTxn;
@@ -157,7 +161,7 @@ export class History {
     this.base = this.last = base;
   }
 
-  /** Drops old committed entries over the limits, but none after `needed`. */
+  /** Evicts the oldest committed entries while over the count or byte limit, but none after zxid `needed`. */
   trim(needed: Zxid): void {
     const { entries, bytes } = this.#limits;
     for (let oldest = this.at(0); oldest !== undefined; oldest = this.at(0)) {

@@ -5,7 +5,7 @@
 const freeTries = 2;
 const backoffMinMs = 50;
 const backoffMaxMs = 10_000;
-/** Remaining minimum of a backoff when other voters are LOOKING and may need this server. */
+/** The length to which a rejoin backoff is cut when other voters are LOOKING and may need this server. */
 const atLeastMs = 100;
 
 export class JoinBackoff {

@@ -75,8 +75,8 @@ export class LogBatches {
     this.durable = op;
     this.#segments.release(this.#unneeded());
     const accepted = this.#appendingLast;
-    // Submit the next batch at once if it is at least half as large. Otherwise wait: the replies about to be sent will
-    // bring more requests, and one larger append costs less than two.
+    // Append the next batch now if it has at least half as many records as the one just written. Otherwise wait: the
+    // replies about to be sent will bring more requests, and one larger append costs less than two.
     if (this.#gathered * 2 >= this.#appending && this.#gathered > 0) this.#append();
     this.#accepted(accepted);
     if (!this.#isAppending && this.#gathered > 0) this.#requestTurn();

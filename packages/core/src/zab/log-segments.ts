@@ -1,5 +1,5 @@
 // The memory of log records. A transaction is encoded once, into a segment; the disk, the history and apply all read it
-// there. This class owns the segments and reuses one when its last reader is done (decision 33).
+// there. This class owns the segments and reuses one when its last reader is done.
 
 import { JuteWriter, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -7,14 +7,14 @@ import { invariant } from '../base/invariant.ts';
 
 interface Segment {
   readonly memory: Uint8Array;
-  /** No record here has a higher zxid. After a TRUNC that need not be the last record's. */
+  /** Upper bound on the zxids in this segment. After a TRUNC, it may exceed the zxid of the last record. */
   highest: Zxid;
-  /** Number of the last batch with a record here. */
+  /** Sequence number of the last batch that has a record in this segment. */
   batch: number;
 }
 
 const segmentBytesMin = 256;
-/** Segments double up to this size, so that a server with few writes stays small. Only large batches get larger ones. */
+/** Log buffers (segments) double up to this size, to save memory when writes are few. Only large batches exceed it. */
 const segmentBytes = 1 << 18;
 const freeBytesMax = 32 << 20;
 
@@ -37,7 +37,7 @@ export class LogSegments {
     this.#current = { memory: this.out.bytes, highest: zxidZero, batch: 0 };
   }
 
-  /** Announces the record that is written to `out` next. */
+  /** Call before writing the log record of `zxid` to `out`. */
   begin(zxid: Zxid): void {
     const current = this.#current;
     this.#zxid = zxid;

@@ -23,7 +23,7 @@ export interface ZabStart {
   readonly newKey?: string | undefined;
   readonly isUnknown: boolean;
   readonly isSuspect?: boolean;
-  /** There is no snapshot on disk yet. */
+  /** True if there is no snapshot on disk yet. */
   readonly isEmpty: boolean;
 }
 
@@ -38,7 +38,10 @@ export class MemberState {
   /** Monotonic and wall-clock time of the current input. */
   now = 0;
   wall = 0;
-  /** This server may have lost acknowledged state. It counts toward no quorum until a leader has synchronized it. */
+  /**
+   * True if this server may have lost acknowledged state. It counts toward no quorum until a leader has synchronized
+   * it.
+   */
   isUnknown: boolean;
   /** Records that the next synchronization must be a SNAP, and why. */
   readonly replacement = new Replacement();
@@ -72,7 +75,7 @@ export class MemberState {
     return this.#configuration.quorums;
   }
 
-  /** This server has begun to serve clients in this epoch. */
+  /** Records that this server has begun to serve clients in `epoch`. */
   established(state: 'leading' | 'following' | 'observing', epoch: number): void {
     const { current } = this.epochs;
     invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });

@@ -13,7 +13,7 @@ export interface PortsOwner {
   readonly role: () => Role | undefined;
   /** True while this server may soon become leader, so connections from learners are kept waiting. */
   readonly mayLead: () => boolean;
-  /** Longest wait of an early learner for this server to lead. */
+  /** How long a learner that connected during the election may wait for this server to start leading. */
   readonly waitMs: number;
 }
 
@@ -56,12 +56,12 @@ export class Ports {
     if (port === 'election') return mesh.opened(connection, link, dial, now);
     if (dial !== undefined || role?.kind === 'leading')
       return role === undefined ? link.close() : role.opened(connection, link, dial);
-    // The peer may learn before this server that it leads. A settled learner accepts no connections.
+    // A learner may connect before this server knows it has won, so hold the connection if this server may still lead.
     if (mayLead()) this.#callers.add(connection, link, now);
     else link.close();
   }
 
-  /** Passes the early learners to a new leader role, or closes them. */
+  /** Hands learner connections accepted during the election to the new role if it leads; otherwise closes them. */
   begun(role: Role): void {
     if (role.kind === 'leading') this.#callers.introduceTo(role);
     else this.#callers.dismissAll();

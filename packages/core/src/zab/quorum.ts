@@ -9,7 +9,7 @@ export type Supporters = ReadonlySet<number> | ((sid: number) => boolean);
 
 interface Group {
   readonly sids: readonly number[];
-  /** Parallel to `sids`. */
+  /** The voting weight of each server in `sids`, in the same order. */
   readonly weights: readonly number[];
   readonly weight: number;
 }
@@ -64,7 +64,7 @@ export class QuorumVerifier {
     return votes * 2 > this.voters.length;
   }
 
-  /** More than half of the groups, each by more than half of its weight. */
+  /** Hierarchical quorum: the supporters must hold over half of the weight in each of more than half of the groups. */
   #isQuorumOfGroups(supporters: Supporters, groups: readonly Group[]): boolean {
     let won = 0;
     for (const { sids, weights, weight } of groups) {
@@ -129,7 +129,10 @@ export class Quorums {
     return this.committed.config.members.get(sid) ?? this.lastSeen?.config.members.get(sid);
   }
 
-  /** Weight in either configuration makes a candidate: a voter that is needed and has the longest history must be able to win. */
+  /**
+   * A server's higher weight in the committed and proposed configurations. Weight in either makes it electable, because
+   * a voter that is needed and has the longest history must be able to win.
+   */
   weight(sid: number): number {
     return Math.max(this.committed.weight(sid), this.lastSeen?.weight(sid) ?? 0);
   }

@@ -18,7 +18,7 @@ export class Roster {
   readonly #newKey: string;
   #record: RosterRecord;
 
-  /** `newKey` becomes the ensemble's key if this server leads before it has received one. */
+  /** `newKey` becomes the ensemble's secret for session passwords if this server leads before it has received one. */
   constructor(known: MemberState, disk: ZabDisk, record = emptyRoster, newKey = '') {
     this.#known = known;
     this.#disk = disk;
@@ -55,12 +55,15 @@ export class Roster {
     return this.adopt({ key, corral: [...corral].sort((a, b) => a - b) });
   }
 
-  /** For following an Apache leader, which does not report what the other members run. */
+  /** Clears the list of members known to run Corral. Called when following an Apache leader, which sends no list. */
   forgetMembers(): void {
     this.adopt({ key: this.key, corral: [] });
   }
 
-  /** Stores a roster ahead of every later disk operation. Returns whether it is a new one. */
+  /**
+   * Stores the roster (which members run Corral, and the session key) before any later disk operation. Returns true if
+   * it changed.
+   */
   adopt(record: RosterRecord): boolean {
     if (formatRoster(record) === this.text) return false;
     this.#record = record;

@@ -7,9 +7,9 @@ type Facts = NonNullable<EnsembleNote['facts']>;
 
 /** Length of the rate limit window. */
 const pauseMs = 60_000;
-/** Lines per kind and window, for events of which each may matter to an operator. */
+/** Log lines allowed per message kind and rate limit window, where every occurrence may matter to an operator. */
 export const burstMax = 5;
-/** Limit on tracked kinds. Lines of further kinds are dropped until a window expires. */
+/** Limit on distinct kinds of log message tracked. Further kinds are dropped until a rate limit window expires. */
 const kindsMax = 256;
 
 export class RepeatedNotes {
@@ -50,13 +50,13 @@ export class RepeatedNotes {
     return this.#kinds.size < kindsMax;
   }
 
-  /** Logs the first attempts directly, and rate-limits the line once `tries` is above 1. */
+  /** Logs a message about a retried operation: always while `tries` is at most 1, then rate-limited. */
   try(now: number, level: EnsembleNote['level'], message: string, tries: number, facts: Facts = {}): void {
     if (tries <= 1) this.#note(level, message, facts);
     else this.write(now, message.replace(/\d+/g, ''), level, message, { ...facts, tries });
   }
 
-  /** Resets the rate limit of a kind. */
+  /** Resets the rate limit for one kind of log message. */
   forget(kind: string): void {
     this.#kinds.delete(kind);
   }

@@ -65,7 +65,7 @@ export class ZabDisk {
     return this.batches.idle && this.#ops.areDone;
   }
 
-  /** Cancels the continuations of the previous role. */
+  /** Cancels the previous role's pending callbacks for disk operations. */
   nextTerm(): void {
     this.#ops.nextTerm();
   }
@@ -103,7 +103,7 @@ export class ZabDisk {
     this.writeEpoch('currentEpoch', epoch, then, () => (this.#known.isUnknown = false));
   }
 
-  /** `record` runs once the file is durable, in any role; `then` only in the role that asked. */
+  /** Writes an epoch file. Once it is durable, `record` always runs; `then` runs only if the role is unchanged. */
   writeEpoch(file: EpochFile, value: number, then: () => void, record: () => void = nothing): void {
     const { accepted, current } = this.#known.epochs;
     if (file === 'acceptedEpoch') invariant(value > accepted, 'acceptedEpoch only increases', { value, accepted });

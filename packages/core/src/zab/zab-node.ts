@@ -60,7 +60,7 @@ export class ZabNode implements Term {
   #role: Role | undefined;
   #state: ZabState = 'leaving';
   leaderSid: number | undefined;
-  /** The leader of the next or the current role, if that begins without an election. */
+  /** The leader named by a handover or reconfiguration, so that the role begins without an election. */
   #designated: number | undefined;
   #dials = 0;
   #turnRequested = false;
@@ -117,7 +117,7 @@ export class ZabNode implements Term {
     return this.#state;
   }
 
-  /** The present role, with the details that reports show. */
+  /** The current leader or learner role, exposed for status reports. */
   get role(): Leader | Learner | undefined {
     return this.#role instanceof Leader || this.#role instanceof Learner ? this.#role : undefined;
   }
@@ -171,7 +171,7 @@ export class ZabNode implements Term {
     const kind = isObserver ? 'observing' : 'following';
     const role = leader === sid ? this.#roles.leader(this.#parts) : this.#roles.learner(this.#parts, leader, kind);
     this.#enter(role.kind, role);
-    // A leader must start before it gets the early learners. A learner closes them before it dials.
+    // A leader must start before it adopts connections accepted during the election. A learner closes them, then dials.
     if (leader === sid) role.start();
     this.#ports.begun(role);
     if (leader !== sid) role.start();
@@ -248,7 +248,7 @@ export class ZabNode implements Term {
     // A candidate in a later round does not count this server's vote, and may have no quorum without it.
     const hasMovedOn = from === this.#designated || notification.round > this.election.round;
     if (hasMovedOn && notification.state === 'looking' && awaitsEpoch(this.#role, from))
-      this.leave(`server ${from} looks for a leader instead of leading`);
+      this.leave(`the expected leader (server ${from}) is in state LOOKING`);
     const isLooking = this.#state === 'looking';
     if (isLooking && notification.leader === this.known.options.sid && this.#parts.identity.wasRefused(from)) return;
     if (notification.state === 'looking' && this.known.quorums.isVoter(from)) this.#backoff.cutShort();
@@ -260,7 +260,7 @@ export class ZabNode implements Term {
     this.election.didNotLead(sid, wasReached, costMs, this.known.now);
   }
 
-  // Configuration.
+  // Changes of the ensemble configuration.
 
   activate(config: EnsembleConfig): void {
     this.configuration.activate(config);
@@ -281,7 +281,7 @@ export class ZabNode implements Term {
     return true;
   }
 
-  // Inputs.
+  // Handling of input events from the host.
 
   step(input: EnsembleInput): void {
     if (input.kind === 'initialize' || input.kind === 'acceptConfig') this.guards.lift(input);

@@ -10,7 +10,7 @@ export class ZabStats {
   servedUntil = 0;
   /** Elections entered. */
   elections = 0;
-  /** Proposals made as leader; received as learner. */
+  /** Counts of proposals made as the leader, and of proposals received as a learner. */
   proposals = 0;
   proposalsReceived = 0;
   /** Commits received as a learner. */

@@ -11,7 +11,7 @@ export interface EnsembleOptions {
   readonly sid: number;
   /** The active configuration at startup. */
   readonly config: EnsembleConfig;
-  /** Proposed before the server stopped, newer than `config`. */
+  /** A configuration newer than `config` that was proposed, but not yet activated, when the server stopped. */
   readonly nextConfig?: EnsembleConfig;
   /** Version of a configuration in the data that must never become active, as in a backup of another ensemble. */
   readonly overruledVersion?: Zxid | undefined;
@@ -40,7 +40,7 @@ export interface Epochs {
   accepted: number;
   /** Epoch of the last leader whose history this server adopted. Always `current <= accepted`. */
   current: number;
-  /** The history id as stored (history-identity.ts). */
+  /** The id that tells this ensemble's history from unrelated ones; negative until committed (history-identity.ts). */
   historyId?: number;
 }
 
@@ -51,7 +51,7 @@ export interface IncomingSnapshot {
    */
   push(bytes: Uint8Array, start: number, end: number): number;
   readonly isComplete: boolean;
-  /** The configuration in the complete state, if it holds one. */
+  /** The ensemble configuration in the fully received snapshot, if it contains one. */
   readonly config: EnsembleConfig | undefined;
   /** The received state as a snapshot file, named `zxid`. */
   source(zxid: Zxid): SnapshotSource;
@@ -81,7 +81,7 @@ export interface Ordering {
   readonly epochStart: Zxid;
   /** Starts the next proposal. The caller appends its log record to the result, then passes the payload to `end`. */
   begin(zxid: Zxid): JuteWriter;
-  /** Returns the length of the payload. */
+  /** Completes the proposal started by `begin`. Returns the length of the payload. */
   end(zxid: Zxid, payload: Uint8Array): number;
   /** Validates a reconfig request. Returns the new configuration with version `zxid`, or an error code. */
   plan(request: ReconfigRequest, expectedVersion: bigint, zxid: Zxid): EnsembleConfig | number;
@@ -95,7 +95,7 @@ export interface Ordering {
 
 /** The part of the pipeline that handles session traffic between leader and learners. */
 export interface Clients {
-  /** Undefined unless this server leads. */
+  /** Handlers for session revalidations and syncs from learners; undefined unless this server leads. */
   readonly proposals:
     | {
         /** Moves a session to a learner. False if the session has expired. */
@@ -148,7 +148,7 @@ export interface Application {
   /** The configuration in /zookeeper/config, if it holds one. */
   readonly appliedConfig: EnsembleConfig | undefined;
 
-  /** A learner has forwarded the request of a client. */
+  /** Handles a client request that a learner has forwarded. */
   request(learner: number, request: ForwardedRequest, identities: Identities): void;
   readonly sessionCount: number;
   readonly hasAccessRules: boolean;
@@ -169,7 +169,7 @@ export interface Application {
   reload(): { makeTarget(): RecoveryTarget; adopt(): RestoredHistory };
 }
 
-/** The calls from a role to its `ZabNode`. */
+/** Callbacks from the current role (leader or learner) to the `ZabNode` that runs it. */
 export interface Term {
   /** Asks the host for a `turn` input (a new event loop turn), after the pending inputs. */
   requestTurn(): void;
@@ -187,7 +187,7 @@ export interface Term {
   established(state: Role['kind'], epoch: Epoch): void;
   /** Ends the role and looks for a leader again, or follows the designated one. A planned end is logged as `info`. */
   leave(reason: string, designated?: number, level?: 'info' | 'warn'): void;
-  /** Like `leave`, but backs off for `backoffMs` first, unless another voter is LOOKING. */
+  /** Ends the role like `leave`, then waits `backoffMs` before rejoining, unless another voter is LOOKING. */
   leaveFor(backoffMs: number, reason: string): void;
   /** Reports that the elected leader was unreachable, or never sent UPTODATE. */
   didNotLead(sid: number, wasReached: boolean, costMs: number): void;
@@ -204,7 +204,7 @@ export interface Role {
   drained(connection: number): void;
   closed(connection: number): void;
   dialFailed(dial: number, reason: string): void;
-  /** Everything logged up to zxid is durable here. */
+  /** Called when this server's log is durable up to `zxid`. */
   accepted(zxid: Zxid): void;
   turn(): void;
   tick(): void;

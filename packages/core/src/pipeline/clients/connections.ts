@@ -31,13 +31,13 @@ export class Connections {
   /** While true, no reply is sent: after a digest mismatch the tree may be wrong. */
   isWithheld = false;
   #dirty: Connection[] = [];
-  /** Disk operation that the last flush depended on. */
+  /** The last completed disk operation at the time replies were last flushed. */
   #durable: DiskOp = 0;
   /** Connections stalled on output whose backlog the last flush emptied. */
   #taken: Connection[] = [];
   #isResumeDue = false;
 
-  /** `byId` must be empty. The other parts see it as `ctx.connections`. */
+  /** `byId` must be empty. The rest of the pipeline reads this map as `ctx.connections`. */
   constructor(byId: ChurnMap<number, Connection>, parts: ConnectionParts) {
     this.#byId = byId;
     this.#parts = parts;
@@ -84,7 +84,7 @@ export class Connections {
     this.#byId.delete(id);
   }
 
-  // Replies.
+  // Sending buffered replies to clients.
 
   /** Schedules a flush of the connection at the end of the step. */
   markDirty(connection: Connection): void {
@@ -115,7 +115,7 @@ export class Connections {
     this.#makeRoom();
   }
 
-  // Back-pressure.
+  // Back-pressure: pausing and resuming client connections.
 
   /** Stops admitting requests until `resume` or the end of the role. Requests in flight still get their replies. */
   hold(): void {
@@ -132,7 +132,7 @@ export class Connections {
     return ordering.kind !== 'leading' || ordering.rejectsClients !== true;
   }
 
-  /** Ends a `hold`. */
+  /** Resumes the processing of client requests after `hold` paused it. */
   resume(): void {
     this.#isHeld = false;
     this.resumeWaiting();
@@ -144,7 +144,7 @@ export class Connections {
     const { load } = this.#parts;
     if (stalled.size === 0 || this.#isHeld || load.isFull) return;
     for (const connection of [...stalled]) {
-      if (load.isThrottled) return; // the others keep their place in line
+      if (load.isThrottled) return; // the remaining connections keep their place in line
       if (connection.stalled === 'outstanding') this.#resume(connection);
     }
   }
@@ -157,7 +157,7 @@ export class Connections {
     this.#isResumeDue = true;
   }
 
-  /** Called at the end of each step. */
+  /** Resumes stalled connections if `resumeLater` was called. Runs at the end of each engine step. */
   resumeIfDue(): void {
     if (!this.#isResumeDue) return;
     this.#isResumeDue = false;
@@ -195,7 +195,7 @@ export class Connections {
     if (!this.#ctx.stalled.has(connection)) connection.link.resume();
   }
 
-  // Closing.
+  // Closing client connections.
 
   /** Closes a connection after its buffered replies. The session stays alive. */
   disconnect(connection: Connection, by: Closer = 'server'): void {
@@ -215,7 +215,7 @@ export class Connections {
     }
   }
 
-  /** Called when the role of this server ends. */
+  /** Closes all client connections. Called when this server's role ends. */
   closeAll(): void {
     this.#isHeld = false;
     for (const connection of this.#byId.values()) this.disconnect(connection, 'election');
@@ -245,7 +245,7 @@ export class Connections {
     memory.kept(connection);
     memory.sent(connection);
     if (session === undefined) return;
-    connection.barrier = 'needed'; // the session may move before the next leader can report that here
+    connection.barrier = 'needed'; // sync before the next write: the session may move during the handover
     const isAlive = sessions.get(session.id) === session && !session.closing;
     if (!isAlive || !this.#parts.holders.keep(session.id, connection)) this.disconnect(connection);
   }

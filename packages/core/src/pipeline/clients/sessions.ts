@@ -44,7 +44,7 @@ export class Sessions {
     this.#locals = new LocalSessions(parts.ctx, parts.admission, parts.holders);
   }
 
-  // Handshake.
+  // The client handshake: creating or resuming a session.
 
   /** Handles a ConnectRequest, the first frame of a connection. Throws ProtocolError when it cannot be decoded. */
   handshake(connection: Connection, body: JuteReader): void {
@@ -73,7 +73,7 @@ export class Sessions {
     refuseClient(this.#ctx, connection, 'laterZxid', facts);
   }
 
-  /** Closes without a reply, so that the client keeps its session and retries. */
+  /** Closes the connection without a reply, so that the client keeps its session and retries. */
   #throttle(connection: Connection, limit: Limit): void {
     this.#ctx.throttled(connection, limit);
     this.#ctx.disconnect(connection);
@@ -121,7 +121,7 @@ export class Sessions {
     replyToHandshake(ctx, connection, true);
   }
 
-  // Heartbeats and upgrades.
+  // Session heartbeats, and upgrades of local sessions to global ones.
 
   /** Renews the timeout of a session whose client has sent a packet. */
   touchSession(session: Session): void {
@@ -148,7 +148,8 @@ export class Sessions {
     }
     if (isReadOnly || !asksForEphemeral(opcode, body)) return false;
     if (options.localSessionsUpgradingEnabled === true) this.#upgrade(connection, session);
-    // A leader rejects this while preparing. A multi goes to the leader too, which reports the failed operation.
+    // A learner rejects a local session's ephemeral create here; a leader does so while preparing it. A multi is still
+    // forwarded, so that the leader reports which operation failed.
     else if (proposals === undefined && opcode !== opcodes.multi) {
       admission.refuse(connection, xid, errorCodes.EphemeralOnLocalSession);
       return true;

@@ -1,7 +1,7 @@
-// Reusable buffers for partly received requests. A stream of large writes needs one at nearly every socket read, and
+// Pool of buffers for partly received requests. A stream of large writes needs one at nearly every socket read, and
 // allocating each would cost zeroing and garbage collection.
 
-/** Larger buffers are not pooled. */
+/** Size of the largest buffer that the pool keeps for reuse. */
 export const pooledBytesMax = 1 << 18;
 /** Buffers per size class, which bounds the pool at 4 MB. */
 const buffersMax = 8;

@@ -13,7 +13,7 @@ import type { BufferPool } from './buffer-pool.ts';
 /** A write that is proposed and not yet applied. */
 export interface Write {
   readonly kind: 'write';
-  /** Undefined if no client of this server waits for it: forwarded writes, session expiry, reaping. */
+  /** The client to answer. Undefined for forwarded writes, session expiry, and deletion of container or TTL nodes. */
   readonly connection: Connection | undefined;
   readonly xid: number;
   readonly opcode: number;
@@ -29,7 +29,7 @@ export interface Write {
   readonly preparedAt: number;
   /** Tree digest after this write, as sent in its proposal. */
   readonly digest: DigestHalves | undefined;
-  /** Size of its transaction in the log. */
+  /** Size of this write's transaction in the log. */
   readonly bytes: number;
 }
 
@@ -100,11 +100,17 @@ export class Connection {
   sendsContext = false;
   /** True while the leader revalidates the session. No request is admitted meanwhile. */
   isRevalidating = false;
-  /** The sync before the first write of a resumed session (forwarded.ts). While it is `sent`, no write is answered. */
+  /**
+   * State of the sync that a learner sends before a resumed session's first write, to separate its transactions from
+   * those of earlier connections (see forwarded.ts). While it is `sent`, no write is answered.
+   */
   barrier: 'none' | 'needed' | 'sent' = 'none';
   /** The session has moved to another server, so no write is answered on this connection any more. */
   hasMoved = false;
-  /** Replaced, never mutated, so that a queued request keeps the identities that it arrived with. */
+  /**
+   * The client's authenticated identities. The array is replaced, never mutated, so that a queued request keeps the
+   * identities that it arrived with.
+   */
   identities: readonly Identity[];
   /** Authenticated identities as `scheme:id`, their size, and the number of auth packets over the limits. */
   readonly proven = new Set<string>();
@@ -119,7 +125,7 @@ export class Connection {
   stashLength = 0;
   /** Why reading is paused: too many outstanding requests, unread replies, or the work budget of this turn. */
   stalled: 'no' | 'outstanding' | 'output' | 'turn' = 'no';
-  /** Time since which the stashed requests have waited for writes in flight. */
+  /** Time since which the requests in the input buffer have waited for writes in flight. */
   stalledAt: number | undefined;
   spent = 0;
   spentAt = 0;
@@ -164,7 +170,7 @@ export class Connection {
     this.minLatency = Infinity;
   }
 
-  /** Appends bytes[start, end) to the stash. */
+  /** Appends bytes[start, end) to `stash`, the buffer of unprocessed input. */
   keep(bytes: Uint8Array, start: number, end: number, pool: BufferPool): void {
     const needed = this.stashLength + end - start;
     if (this.stash === undefined || this.stash.length < needed) {
@@ -177,13 +183,16 @@ export class Connection {
     this.stashLength = needed;
   }
 
-  /** Doubles the stash, so that a long frame is not copied at every read. Above 1 MB, the frame size is the cap. */
+  /**
+   * Returns the input buffer's next size. It doubles, so that a long frame is not copied at every read; above 1 MB it
+   * is capped at the frame size.
+   */
   #roomFor(needed: number): number {
     const frameBytes = this.stashLength < 4 ? 0 : 4 + new JuteReader(this.stash).int();
     return Math.max(needed, Math.min(2 * needed, Math.max(frameBytes, 1 << 20)));
   }
 
-  /** Drops the first `count` bytes of the stash. */
+  /** Drops the first `count` bytes of `stash`, the buffer of unprocessed input. */
   consume(count: number, pool: BufferPool): void {
     if (count >= this.stashLength) {
       pool.give(this.stash);

@@ -34,7 +34,7 @@ export class ClientMemory {
   /** Output of connections on client threads. It causes no eviction, as it may just be in transit to the thread. */
   readonly #relayed = new ByteCounts();
 
-  /** The limits may change at any time. */
+  /** `limits` is kept by reference, because its values may change at runtime. */
   constructor(limits: MemoryLimits) {
     this.#limits = limits;
   }
@@ -74,7 +74,10 @@ export class ClientMemory {
     return this.#slowestSender() ?? this.#slowestReader();
   }
 
-  /** Over the input limit: the connection with the oldest incomplete request, from the address that holds most. */
+  /**
+   * If total input exceeds its limit: the connection with the oldest incomplete request, from the client address with
+   * the most buffered bytes.
+   */
   #slowestSender(): Connection | undefined {
     if (!exceeds(this.#input.total, this.#limits.inputTotalBytesMax)) return undefined;
     const byAddress = new Map<string, { bytes: number; readonly oldest: Connection }>();
@@ -86,7 +89,7 @@ export class ClientMemory {
     return largest(byAddress.values(), ({ bytes }) => bytes)?.oldest;
   }
 
-  /** Over the output limit: the connection with the largest backlog. Backlogs may have shrunk, so it rereads them. */
+  /** If total output exceeds its limit, returns the connection with the largest send backlog, measured afresh. */
   #slowestReader(): Connection | undefined {
     const { outputTotalBytesMax } = this.#limits;
     if (!exceeds(this.#output.total, outputTotalBytesMax)) return undefined;

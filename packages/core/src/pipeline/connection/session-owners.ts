@@ -60,7 +60,7 @@ export class SessionOwners {
 
   /**
    * Checks that `server` owns the session. Only a handshake assigns an owner, never a request: learners keep their
-   * connections across a handover, stale ones included, even if the new leader has lost the table.
+   * connections across a handover, stale ones included, even if the new leader has lost its table of session owners.
    */
   claim(session: SessionId, server: number): boolean {
     return this.#owners.get(session) === server;

@@ -6,43 +6,46 @@
 export const costs = {
   /** Base cost of a request: framing, lookup and reply. */
   request: 50,
-  /** One name in a list of children. */
+  /** Work units per child name in a getChildren reply. */
   child: 5,
-  /** One watch that is set, restored or removed. */
+  /** Work units per watch that is set, restored or removed. */
   watch: 50,
-  /** One part of a multi, prepared and later applied. */
+  /** Work units for preparing and later applying one operation of a multi. */
   part: 300,
-  /** One ephemeral node that a closeSession deletes. */
+  /** Work units per ephemeral node that a closeSession deletes. */
   ended: 25,
-  /** One identity checked against an ACL. */
+  /** Work units per identity checked against an ACL. */
   identity: 5,
-  /** One ACL entry that is sent or stored, or one identity that is sent. */
+  /** Work units per ACL entry that is sent or stored, or per identity that is sent. */
   aclEntry: 25,
-  /** One path that is compared or sent. */
+  /** Work units per path that is compared or sent. */
   path: 5,
-  /** One node that is counted. */
+  /** Work units per descendant counted by getAllChildrenNumber. */
   descendant: 0.25,
-  /** One byte of a stored ACL. */
+  /** Work units charged per byte of a stored ACL. */
   aclByte: 0.5,
-  /** One credential: a hash, and a line in the log when it is refused. */
+  /** Work units per credential: hashing it, and logging it if it is refused. */
   credential: 500,
-  /** One line of the audit log. */
+  /** Work units per line of the audit log. */
   audited: 300,
 } as const;
 
-/** Copying 64 bytes costs one unit. */
+/** Converts bytes to work units by a right shift: copying 64 bytes costs one unit. */
 export const bytesShift = 6;
 
 /** Work budget of one event loop turn: about 5 ms. */
 const unitsPerTurn = 250_000;
-/** A connection with less recent work is served even over budget, so that pings do not wait for heavy clients. */
+/**
+ * A connection that recently used fewer work units than this is served even when the turn's budget is spent, so that
+ * pings do not wait for heavy clients.
+ */
 const lightClientUnits = unitsPerTurn / 32;
 
 /** A consumer of the work budget. */
 export interface Worker {
-  /** Units used recently. The value halves with every turn. */
+  /** Work units used recently. The value halves with every event loop turn. */
   spent: number;
-  /** The turn in which `spent` was last updated. */
+  /** The event loop turn in which `spent` was last updated. */
   spentAt: number;
 }
 
@@ -66,7 +69,7 @@ export class WorkBudget {
     if (this.spent >= unitsPerTurn / 2) this.ask();
   }
 
-  /** Requests the next turn, at most once per turn. */
+  /** Asks the host for a new event loop turn, which resets the budget. Asks at most once per turn. */
   ask(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;
@@ -87,7 +90,7 @@ export class WorkBudget {
     return this.spent >= unitsPerTurn;
   }
 
-  /** Serves one of the connections that have waited for this turn. They share the rest of its budget. */
+  /** Calls `serve` for one of the `waiting` paused connections, limited to its share of this turn's work budget. */
   slice(waiting: number, serve: () => void): void {
     this.#sliceEnd = this.spent + Math.max(lightClientUnits, unitsPerTurn / waiting);
     serve();

@@ -25,7 +25,7 @@ export class AccessGuard {
     this.#proposed = state.access.rules;
   }
 
-  /** False when no read can be refused, so that its path need not be decoded. */
+  /** False when no access rules are set, so the path of a read need not be decoded for an access check. */
   get guardsReads(): boolean {
     return this.#state.access.rules !== undefined;
   }
@@ -47,13 +47,13 @@ export class AccessGuard {
   #manages(rules: AccessRules | undefined, identities: readonly Identity[]): boolean {
     if (rules?.grants(identities, perms.admin, accessPath) === true) return true;
     if (rules?.document.enabled === true) return false;
-    // The root's ACL is not enough: it is open on most ensembles, so any client could lock out all others.
+    // Require a superuser or local client too: the root's ACL is usually open, so anyone could lock out all others.
     return (
       identities.some(isSuperOrLocal) && this.#permissions.allows(this.#state.tree.acl(0), perms.admin, identities)
     );
   }
 
-  /** The error code that refuses a new version of the document; 0 when it is accepted. */
+  /** Validates new data for the access rules node. Returns an error code, or 0 if the data is accepted. */
   refusalOf(identities: readonly Identity[], data: Uint8Array | null, isNew: boolean): number {
     const next = AccessRules.from(data);
     if (next === undefined || (!isNew && this.#proposed === undefined)) return errorCodes.BadArguments;

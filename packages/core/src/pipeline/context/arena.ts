@@ -8,7 +8,7 @@ const loopBytesMax = 64;
 export class Arena {
   #chunk = new Uint8Array(0);
   #used = 0;
-  /** The memory that holds the last copy. */
+  /** The buffer that holds the most recently copied bytes. */
   latest = this.#chunk;
 
   /** Copies bytes[start, end) without making an object, and returns where the copy begins in `latest`. */

@@ -19,7 +19,7 @@ import type { WorkBudget } from '../connection/work-budget.ts';
 type Action = Pick<AuditEvent, 'operation' | 'path' | 'createMode' | 'acl'>;
 type Author = Pick<AuditEvent, 'session' | 'address' | 'identities'>;
 
-/** Writes from one source are committed in arrival order. */
+/** Where a write came from: a local client, or any learner. Writes from one source commit in arrival order. */
 type Source = Connection | 'learners';
 
 interface PendingWrite {
@@ -168,7 +168,10 @@ export class Audit {
   }
 }
 
-/** Schemes whose ids are safe to log. In any other, even a mistyped one, a secret may follow the first colon. */
+/**
+ * Auth schemes whose ids are safe to log. In any other scheme, even a mistyped one, a secret may follow the first
+ * colon.
+ */
 const publicSchemes = new Set<string | null>(['world', 'ip', 'x509', 'sasl', 'super']);
 
 /** An identity without its password or the hash of it. */
@@ -176,7 +179,8 @@ export function shownIdentity({ scheme, id }: Acl['id'], digest: Digester): Iden
   const whole = { scheme: scheme ?? '', id: id ?? '' };
   if (publicSchemes.has(scheme)) return whole;
   const [name, hash]: (string | undefined)[] = whole.id.split(':', 2);
-  // A credential without a colon becomes the user name, so the name is the secret. Invalid UTF-8 cannot be checked.
+  // Hide the user name if it may be the password: a digest credential without a colon is used whole as the name. A name
+  // with invalid UTF-8 cannot be checked, so it is hidden too.
   const isSecret =
     name === undefined || hash === undefined || name.includes('\ufffd') || hash === base64(digest(encodeText(name)));
   return { ...whole, id: isSecret ? '' : name };

@@ -24,14 +24,14 @@ import type { SessionPasswords } from '../../sessions/passwords.ts';
 export interface Context {
   readonly options: ReplicaOptions;
   readonly host: Host;
-  /** Changed only by the apply stage. `tree` and `sessions` are shortcuts to its parts. */
+  /** The replicated state, changed only by the apply stage. `tree` and `sessions` are shortcuts to its parts. */
   readonly state: State;
   readonly tree: ReadView;
   readonly outstanding: Outstanding;
   readonly sessions: SessionTable;
   /** Local sessions, which no other server knows. */
   readonly locals: SessionTable;
-  /** Outlives the pipeline, so that no session id is issued twice. */
+  /** Session id generator. It outlives the pipeline, so that no id is issued twice after a role change. */
   readonly sessionIds: SessionIds;
   readonly passwords: SessionPasswords;
   readonly access: AccessGuard;
@@ -46,15 +46,15 @@ export interface Context {
   readonly memory: ClientMemory;
   /** Work budget of the current event loop turn. */
   readonly work: WorkBudget;
-  /** Outlives the pipeline, so that a role change resets no rate limit. */
+  /** Client rate limits. They outlive the pipeline, so that a role change does not reset them. */
   readonly throttle: Throttle;
   /** Counts and logs that a client has hit a limit. */
   throttled(connection: Connection, limit: Limit): void;
-  /** Defined if the audit log is enabled. */
+  /** Producer of audit log events; undefined if the audit log is disabled. */
   readonly audit: Audit | undefined;
-  /** No leader: clients may only read. */
+  /** True in read-only mode: there is no leader, and clients may only read. */
   readonly isReadOnly: boolean;
-  /** The tree has every committed transaction of the epochs before this one. 0 without a leader. */
+  /** The current epoch, or 0 without a leader. The tree has every committed transaction of all earlier epochs. */
   readonly epoch: number;
   /** Renews the timeout of a session whose client has sent a packet. */
   touchSession(session: Session): void;

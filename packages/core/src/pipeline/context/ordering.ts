@@ -14,8 +14,8 @@ export interface Leading {
   /** True with leaderServes=no: the leader accepts no client connections. */
   readonly rejectsClients?: boolean;
   /**
-   * Encodes the transaction, moves its data there (log/txn-views.ts) and returns its size in bytes. `digest` is that of
-   * the tree after the transaction.
+   * Proposes a transaction: encodes its log record, points its data at that record (log/txn-views.ts), and returns its
+   * size in bytes. `digest` is that of the tree after the transaction.
    */
   propose(header: TxnHeader, txn: Txn, digest: DigestHalves | undefined): number;
   /**
@@ -25,7 +25,7 @@ export interface Leading {
   confirm?(done: () => void): void;
   /** Notifies the learner `from` that the session has moved away, before all later proposals. */
   moved?(session: SessionId, from: number): void;
-  /** Result of a reconfiguration, with the version `zxid`, or the error code that refuses it. */
+  /** Returns the configuration (version `zxid`) that a reconfig request would produce, or an error code. */
   plan?(request: ReconfigurationRequest, zxid: Zxid): EnsembleConfig | number;
   /** Marks the proposal `zxid` as a reconfiguration to `config`. */
   reconfigure?(zxid: Zxid, config: EnsembleConfig): void;
@@ -35,7 +35,7 @@ export interface ReconfigurationRequest {
   readonly joining: string | null;
   readonly leaving: string | null;
   readonly newMembers: string | null;
-  /** Version the change starts from; -1 for any. */
+  /** The configuration version that the client expects to be current; -1 for any. */
   readonly version: bigint;
 }
 
@@ -53,7 +53,7 @@ export interface Learning {
 
 /** readOnly: no leader, only read-only clients are served. closed: no client is served. */
 export type Ordering = (Leading | Learning | { readonly kind: 'readOnly' } | { readonly kind: 'closed' }) & {
-  /** Defaults to a standalone server without a session key. */
+  /** Which members run Corral, and the key for session passwords. Defaults to a standalone server without a key. */
   readonly roster?: RosterView;
   /** The current epoch of a member. */
   readonly epoch?: number;

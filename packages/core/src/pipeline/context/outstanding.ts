@@ -20,7 +20,7 @@ export interface PendingNode extends DigestedNode {
   aversion: number;
   children: number;
   dataLength: number;
-  /** Session that owns an ephemeral, else 0. */
+  /** The owning session if the node is ephemeral, else 0. */
   readonly owner: bigint;
   acl: readonly Acl[];
   content: number;
@@ -33,7 +33,7 @@ export interface PendingNode extends DigestedNode {
 /** The content of a new node. */
 export interface NewNode {
   readonly data: Uint8Array | null;
-  /** Session that owns it as an ephemeral, else 0. */
+  /** The owning session if the node is ephemeral, else 0. */
   readonly owner: bigint;
   readonly acl: readonly Acl[];
   /** The stored ephemeralOwner, which encodes a session, a container or a TTL. */
@@ -43,11 +43,11 @@ export interface NewNode {
 /** The ephemeral nodes that a closeSession deletes. */
 export interface EndOfSession {
   readonly count: number;
-  /** Null when the list would be too long. */
+  /** Paths of the session's deleted ephemeral nodes; null if the list would exceed its size limit. */
   readonly paths: readonly string[] | null;
 }
 
-/** Longer undo lists are not reused, because they would keep the nodes of a large multi alive. */
+/** Longest undo list that is reused. A longer one would keep the nodes of a large multi in memory. */
 const reusedMax = 64;
 
 export class Outstanding {
@@ -160,7 +160,7 @@ export class Outstanding {
   /** Records the creation or deletion of a child. `creates` is the parent's new stored cversion. */
   setChildren(path: string, node: PendingNode, children: number, creates: number): void {
     invariant(children >= 0, 'a child count is never negative');
-    // After 2^31 creates the tree's cversion saturates while this one wraps, so the digests would differ.
+    // After 2^31 creates the tree's cversion saturates while the pending cversion wraps, so the digests would differ.
     if (creates < node.cversion) this.distrustDigest();
     const changed = this.#change(path, node);
     changed.children = children;

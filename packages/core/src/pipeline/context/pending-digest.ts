@@ -10,7 +10,7 @@ import { DigestSum, digestOfNode, isDigested } from '../../tree/tree-digest.ts';
 /** Identifies a write in flight. All nodes that it changes share this object. */
 export interface Stamp {
   readonly zxid: Zxid;
-  /** Time in the header of its transaction. */
+  /** The time in the header of the write's transaction. */
   readonly time: number;
 }
 
@@ -20,7 +20,7 @@ export interface StoredOwner {
   readonly low: number;
 }
 
-/** Inputs for the digest of a node with a change in flight. The tree has the values that no write in flight sets. */
+/** The fields that go into the digest of a node with a pending change. Unchanged values are read from the tree. */
 export interface DigestedNode {
   /** Index in the tree; -1 for a node that a write in flight creates. */
   readonly index: number;
@@ -30,7 +30,7 @@ export interface DigestedNode {
   readonly aversion: number;
   /** CRC-32 of path and data. */
   readonly content: number;
-  /** The writes in flight that created it, wrote its data and changed its children last. */
+  /** The latest writes in flight that created this node, set its data, and changed its children. */
   readonly createdBy: Stamp | undefined;
   readonly writtenBy: Stamp | undefined;
   readonly childrenBy: Stamp | undefined;

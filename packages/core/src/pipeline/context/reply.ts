@@ -84,7 +84,7 @@ export function refuseSession(ctx: Context, connection: Connection, reason: Clie
   replyToHandshake(ctx, connection, false);
 }
 
-/** Reports the reason, and closes the connection after its buffered replies. */
+/** Rejects a client: reports `reason`, and closes the connection after sending its buffered replies. */
 export function refuseClient(ctx: Context, connection: Connection, reason: ClientRefusal, facts?: RefusalFacts): void {
   if (connection.state !== 'gone') ctx.host.probe?.refused?.(connection.address, reason, facts);
   ctx.disconnect(connection);

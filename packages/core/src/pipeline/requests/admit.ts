@@ -68,7 +68,7 @@ const handlerByCode = new Map<number, Handler>(
 /** Reads that one connection may queue after a write. Their replies are buffered together, whatever their size. */
 const deferredMax = 32;
 
-/** Unread bytes at which a connection stalls while reply memory is scarce. */
+/** A connection with this many unread reply bytes is paused while reply memory is scarce. */
 const scarceOutputBytesMax = 65536;
 
 /** The interface of the later pipeline stages. */
@@ -84,7 +84,7 @@ export interface Next {
   readonly isHeld: boolean;
   /** True at the limit of writes in flight. Connections with queued requests stall. */
   readonly isFull: boolean;
-  /** True at `inFlightMax`. All connections stall, even idle ones. */
+  /** True once `inFlightMax` requests are in flight. All connections are then paused, even idle ones. */
   readonly isThrottled: boolean;
   readonly bytesInFlight: number;
 }
@@ -117,7 +117,7 @@ export class Admission {
     if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
 
-  /** Continues with the queued and stashed requests of a connection. */
+  /** Resumes a connection: runs its queued requests, then those still in its input buffer. */
   resume(connection: Connection): void {
     const [head] = connection.waiting;
     if (head !== undefined && !blocks(head)) this.release(connection);

@@ -5,7 +5,7 @@ import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import { costs } from '../connection/work-budget.ts';
 
-/** Packets within which a client is expected to authenticate and restore its watches. */
+/** A client is expected to authenticate and restore its watches within this many packets of connecting. */
 const openingPackets = 2000;
 
 /** Requests exempt from throttling: clients never retry them, so they would lose a session or its watches. */

@@ -16,7 +16,7 @@ export interface Request {
   connection: Connection;
   xid: number;
   opcode: number;
-  /** Positioned after the request header. */
+  /** The request's bytes, with the reader positioned after the request header. */
   readonly body: JuteReader;
   identities: readonly Identity[];
   /** Time spent in the queue, in ms. */
@@ -266,7 +266,7 @@ interface ReadPart {
   readonly end: number;
 }
 
-/** Lower bound on the size of one result. */
+/** Lower bound on the size, in bytes, of one result in a multiRead reply. */
 function bytesAtLeast(request: Request, node: number, opcode: number): number {
   const { tree } = request.ctx;
   return opcode === opcodes.getChildren ? 5 * tree.childCount(node) : tree.dataLength(node);

@@ -91,7 +91,7 @@ const registrations: readonly Registration[] = [
   (request, path) => register(request, path, recursive),
 ];
 
-/** Like any watch event, a missed one needs read permission on the node. */
+/** Sends a watch event that the client missed while disconnected, if it has read permission on the node. */
 function fireIfReadable(request: Request, node: number, type: number, path: string): void {
   if (mayRead(request, node, perms.read)) fire(request, type, path);
 }
@@ -115,7 +115,7 @@ function restoreWatches(request: Request, lists: number): void {
     request.ctx.work.spend(list.length * costs.watch);
     for (const path of list) {
       if (request.ctx.access.mayRead(request.identities, path!)) registrations[i](request, path!, since);
-      // The client learns nothing of the node, but keeps its watch for a time when the rules allow it.
+      // Access rules deny the read: send no event, but register the watch in case the rules allow it later.
       else register(request, path!, kindOfList[i]);
     }
   }

@@ -3,7 +3,10 @@
 
 import type { SessionId } from '@corral/protocol';
 
-/** At least this many are remembered. A write is late by at most syncLimit, after which its learner is dropped. */
+/**
+ * Minimum number of closed sessions remembered. A write is late by at most syncLimit, after which its learner is
+ * dropped.
+ */
 export const endedSessionsMin = 100_000;
 
 export class EndedSessions {

@@ -21,7 +21,7 @@ import { multiOpcodes } from './prepare-multi.ts';
 import { replyToHandshake, refuseSession } from '../context/reply.ts';
 
 interface Revalidation {
-  /** Undefined when this server claims the session in order to end it. */
+  /** The client that is resuming the session; undefined when this server revalidates it only to close it. */
   readonly connection: Connection | undefined;
   readonly timeoutMs: number;
 }
@@ -67,7 +67,7 @@ export class LearnerSide {
     return this.#leader !== undefined;
   }
 
-  // Sessions.
+  // Session heartbeats, creation and revalidation through the leader.
 
   touch(session: Session): void {
     this.#touched.add(session);
@@ -134,7 +134,7 @@ export class LearnerSide {
     this.#leader?.forward({ session: id, cxid: operatorCxid, opcode: opcodes.closeSession, body: noBytes }, []);
   }
 
-  // Requests.
+  // Forwarding client requests to the leader.
 
   /** Forwards a write. Throws ProtocolError if it is already known to be malformed. */
   write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
@@ -213,7 +213,7 @@ export class LearnerSide {
     this.#leader?.forward({ session: id, cxid: 1, opcode: opcodes.closeSession, body: noBytes }, []);
   }
 
-  // Transactions.
+  // Transactions received from the leader.
 
   /** Applies the next committed transaction, and replies if a client of this server waits for it. */
   deliver(header: TxnHeader, txn: Txn): void {

@@ -16,7 +16,7 @@ interface Parts {
   readonly starts: number[];
 }
 
-/** Result for a part that was not checked, because an earlier one failed. */
+/** Result for a multi's operation that was not checked because a preceding operation failed. */
 const notTried: ErrorTxn = { kind: 'error', code: errorCodes.RuntimeInconsistency };
 
 /** For each operation allowed in a multi: a function that skips its body and returns its effective opcode. */
@@ -60,14 +60,14 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
     }
     body.at = starts[i];
     const prepared = withoutRules(prepareSingle(ctx, by, asked[i], body));
-    // Invalid data fails the whole request and names no part.
+    // A malformed operation fails the whole multi, without per-operation results.
     if (prepared === errorCodes.MarshallingError) throw new ProtocolError('a part of the multi is malformed');
     if (typeof prepared === 'number') {
       failed = true;
       ctx.outstanding.rollBack();
-      // The ACL size limit applies to the whole request, so the error names no part.
+      // The ACL size limit applies to the whole request, so the error names no single operation.
       if (by.aclRoom.bytes < 0) return { txn: { kind: 'error', code: prepared }, opcodes: [] };
-      // Drop the changes of the earlier parts: they are never applied, and would only enlarge the proposal.
+      // Replace the operations before the failed one with Ok markers: their changes would only enlarge the proposal.
       txns.fill({ kind: 'error', code: errorCodes.Ok });
       txns.push({ kind: 'error', code: prepared });
     } else txns.push(prepared);
@@ -76,13 +76,13 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
   return { txn: { kind: 'multi', parts: txns }, opcodes: asked };
 }
 
-/** All parts are checked against the same access rules, so none of them may change the rules. */
+/** All operations of a multi are checked against the same access rules, so none of them may change the rules. */
 function withoutRules(part: Prepared): Prepared {
   const isChange = typeof part !== 'number' && part.kind !== 'check' && part.kind !== 'error';
   return isChange && part.path === accessPath ? errorCodes.BadArguments : part;
 }
 
-/** Opcodes of the parts, in order. Undefined for a malformed multi, which the leader will reject. */
+/** Opcodes of a multi's operations, in order. Undefined for a malformed multi, which the leader will reject. */
 export function multiOpcodes(body: JuteReader): readonly number[] | undefined {
   try {
     return findParts(body).opcodes;
@@ -114,7 +114,7 @@ export function findParts(body: JuteReader): Parts {
   }
 }
 
-// A null path, a null ACL or unknown create flags fail the whole multi, not just the part.
+// A null path, a null ACL or unknown create flags fail the whole multi, not just the one operation.
 
 function skipPath(body: JuteReader): void {
   if (body.skipField() < 0) throw new ProtocolError('a part of the multi has no path');

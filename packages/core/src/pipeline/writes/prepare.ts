@@ -29,7 +29,7 @@ export interface Requester {
   readonly identities: readonly Identity[];
   /** Error code for creating an ephemeral node; 0 if this session may create them. */
   readonly ephemeralRefusal: number;
-  /** ACL size budget of the whole request: `auth` in ten thousand parts may expand to a thousand identities each. */
+  /** Bytes left for ACLs in this request. Each `auth` entry in a large multi may expand to a thousand identities. */
   readonly aclRoom: Room;
 }
 
@@ -79,7 +79,7 @@ export function createsEphemeral(body: JuteReader): boolean {
   return ephemeralFlags.has(body.int());
 }
 
-/** Clients may not send deleteContainer. True means Unimplemented; false, for a system node, means BadArguments. */
+/** Picks the error for a client's deleteContainer: true for Unimplemented, false (system node) for BadArguments. */
 export function isClientsDeleteContainer(body: JuteReader): boolean {
   const path = body.text();
   if (path === null) throw new ProtocolError('the deleteContainer request has no path');
@@ -96,7 +96,7 @@ const otherWrites: ReadonlySet<number> = new Set([
 
 export const isWrite = (opcode: number): boolean => preparations.has(opcode) || otherWrites.has(opcode);
 
-/** Throws ProtocolError when the body cannot be decoded. */
+/** Validates a non-multi write and returns its transaction or error code. Throws ProtocolError if undecodable. */
 export function prepareSingle(ctx: Context, by: Requester, opcode: number, body: JuteReader): Prepared {
   return preparations.get(opcode)!(ctx, by, body, opcode);
 }
@@ -213,7 +213,7 @@ export function prepareReap(ctx: Context, path: string): Prepared {
   const parentName = parentPath(path);
   const parent = ctx.outstanding.get(parentName);
   if (node === undefined || parent === undefined) return errorCodes.NoNode;
-  // The reaper saw only the applied tree. A write in flight may have updated or recreated the node.
+  // The container and TTL reaper saw only the applied tree. A write in flight may have updated or recreated the node.
   if (node.writtenBy !== undefined) return errorCodes.BadVersion;
   if (node.children > 0) return errorCodes.NotEmpty;
   ctx.outstanding.setChildren(parentName, parent, parent.children - 1, parent.cversion);

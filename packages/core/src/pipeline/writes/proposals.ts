@@ -74,7 +74,7 @@ export class Proposals {
     return this.#inFlight.bytes;
   }
 
-  // Sessions.
+  // Creating, moving and expiring global sessions.
 
   /** Proposes a createSession. `connection` gets its handshake reply on commit. */
   openSession(connection: Connection | undefined, id: SessionId, cxid: number, timeoutMs: number): void {
@@ -94,7 +94,7 @@ export class Proposals {
     this.#submit(connection, xid, opcodes.closeSession, id, isListed ? txn : { kind: 'closeSession', paths: null });
   }
 
-  // Requests.
+  // Write requests from clients and learners.
 
   /** Handles a write from a client of this server. */
   write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
@@ -207,7 +207,7 @@ export class Proposals {
     this.#submit(undefined, 0, opcodes.deleteContainer, 0n as SessionId, prepared);
   }
 
-  // Preparing.
+  // Turning requests into transactions.
 
   /** Prepares and proposes a write. Returns false for an operation that clients may not send. */
   #propose(connection: Connection | undefined, xid: number, opcode: number, by: Requester, body: JuteReader): boolean {

@@ -13,7 +13,7 @@ export class Candidacy {
   #isNewEnsemble = false;
   #end: HistoryEnd | undefined;
   #canLead = false;
-  /** This server's vote counts toward a quorum. */
+  /** True if this server's vote counts toward a quorum. */
   isCounted = false;
 
   constructor(options: ElectionOptions) {

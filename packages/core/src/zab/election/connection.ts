@@ -13,21 +13,21 @@ export const meshLimits = {
    */
   answerMinMs: 10_000,
   answerMaxMs: 600_000,
-  /** Connections without an initial message. Above this limit, the oldest is closed. */
+  /** Limit on election connections that have not sent a handshake. Above it, the oldest is closed. */
   handshakesMax: 64,
   /** Limit on connected servers that are in no configuration. */
   nonMembersMax: 16,
-  /** Unread bytes of one connection. */
+  /** Limit on the bytes sent on one election connection that the peer has not read. */
   backlogMax: 1 << 20,
   backoffMinMs: 50,
   backoffMaxMs: 5000,
   /**
-   * A request to dial a peer back is ignored if a silent connection to it is younger than this: both dialed at once.
+   * Ignore a peer's request to dial it back if our connection to it is this new and still silent: both dialed at once.
    */
   crossingMs: 250,
   /** A server counts as reachable for this long after a successful dial. */
   reachedMs: 30_000,
-  /** Messages per connection and `rateWindowMs`. An election needs fewer, and each may cost a reply. */
+  /** Message limit per connection and `rateWindowMs`. An election needs fewer, and each message may cost a reply. */
   messagesMax: 100,
   rateWindowMs: 100,
   /** Minimum interval between equal warnings about one address. */

@@ -132,7 +132,7 @@ export class Election {
     this.#leader.lost();
   }
 
-  /** Penalizes a winner that was unreachable, or was reached but never established an epoch. */
+  /** Penalizes an elected server that was unreachable, or was reached but never established an epoch. */
   didNotLead(sid: number, wasReached: boolean, costMs: number, now: number): void {
     const { failed } = this.#memory;
     if (wasReached) failed.unused(sid, costMs, now);

@@ -14,11 +14,11 @@ import type { Vote } from './vote.ts';
 export interface ElectorOptions {
   readonly known: MemberState;
   readonly host: EnsembleHost;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   /** Allocates a dial id, unique across the election and quorum ports. */
   readonly nextDial: () => number;
-  /** Last disk operation reported done. */
+  /** Returns the number of the last completed disk operation. */
   readonly durable: () => DiskOp;
   /** Called for each notification. The owner passes it on to `election.receive`. */
   readonly received: (from: number, notification: Notification) => void;
@@ -97,7 +97,10 @@ export class Elector {
   }
 }
 
-/** Epoch and zxid for this server's vote. Zxid -1: it may have lost data, but is not new. Undefined: it is empty. */
+/**
+ * Epoch and zxid for this server's vote. The zxid is -1 if the server may have lost data. Returns undefined for a new,
+ * empty server.
+ */
 function endOf({ history, epochs, isUnknown }: MemberState): HistoryEnd | undefined {
   if (!isUnknown) return { zxid: history.last, peerEpoch: epochs.current };
   if (history.last === zxidZero && epochs.current === 0) return undefined;

@@ -4,16 +4,16 @@
 // leader clears all backoffs, and a leader that has a quorum is followed regardless.
 
 const backoffMinMs = 3000;
-/** Bounded, because after recovering the candidate may be the only one that can lead. */
+/** Longest backoff for a failed candidate. Once it recovers, it may be the only server that can lead. */
 const backoffMaxMs = 30_000;
 /** After this many unreachable winners in a row, only candidates in direct contact get a vote. */
 const unreachableMax = 2;
 
 interface Failures {
   readonly times: number;
-  /** End of the backoff. */
+  /** Time until which the failed candidate gets no vote from this server. */
   readonly until: number;
-  /** The last failure was a failure to connect. */
+  /** True if the candidate's latest failure was that this server could not connect to it. */
   readonly isUnreachable: boolean;
 }
 
@@ -28,13 +28,16 @@ export class FailedCandidates {
     this.#failures.clear();
   }
 
-  /** Records a winner that could not be reached. */
+  /** Records an elected server that this server could not connect to. */
   unreachable(sid: number, costMs: number, now: number): void {
     this.#unreachable++;
     this.#add(sid, costMs, now, true);
   }
 
-  /** Records a winner that was reached but did not lead. The first time is free: its quorum may just have been late. */
+  /**
+   * Records an elected server that was reachable but did not lead. Its first failure causes no backoff, because its
+   * quorum may just have been late.
+   */
   unused(sid: number, costMs: number, now: number): void {
     if (this.#failures.has(sid)) this.#add(sid, costMs, now);
     else this.#failures.set(sid, { times: 1, until: now, isUnreachable: false });
@@ -72,7 +75,10 @@ export class FailedCandidates {
     return this.isInBackoff(sid, now) && !this.isUnreachable(sid, now);
   }
 
-  /** Votes for candidates known only through other voters stop after a split vote or repeated unreachable winners. */
+  /**
+   * True if this server may vote for a candidate that it knows only from other voters. Becomes false after a split
+   * vote, or after several elected servers were unreachable.
+   */
   get allowsIndirectVotes(): boolean {
     return !this.#wasSplit && this.#unreachable < unreachableMax;
   }

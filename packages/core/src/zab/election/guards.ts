@@ -10,12 +10,12 @@ import { newEnsemble, newerConfig, noVote, othersHaveNoVote, serverList } from '
 import type { NoVoteCause, Obstacle } from './obstacles.ts';
 import { sendersMax } from './vote-validation.ts';
 
-/** Delay of the first warning, longer than an ordinary election. */
+/** Delay before the first warning about why this server has no leader; longer than an ordinary election. */
 const firstLogMs = 3000;
 const logIntervalMs = 60_000;
 
 export interface Progress {
-  /** This server serves clients, or is being synchronized. */
+  /** True if this server serves clients, or is synchronizing with a leader. */
   readonly hasQuorum: boolean;
   /** While this server tries to lead: the connected voters that do not count toward its quorum. */
   readonly uncounted: readonly number[];
@@ -26,7 +26,7 @@ export interface GuardsOptions {
   readonly progress: () => Progress;
   readonly isLooking: () => boolean;
   readonly isConnected: (sid: number) => boolean;
-  /** Returns whether the configuration was adopted. */
+  /** Offers a newer configuration to this server. Returns true if it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
   /** Restarts the election. */
   readonly look: () => void;
@@ -140,7 +140,10 @@ export class Guards {
     });
   }
 
-  /** Why this server must not start a new ensemble. An observer's notifications have no zxid, so the caller has to ask it. */
+  /**
+   * Returns why this server must not start a new ensemble, if there is a reason. The caller supplies `emptyObservers`,
+   * because an observer's notifications carry no zxid.
+   */
   whyNotInitialize(emptyObservers: readonly number[]): string | undefined {
     const { quorums, options } = this.#known;
     const withData = this.hasData ? [options.sid] : this.#votersWithData;
@@ -173,13 +176,13 @@ export class Guards {
     return offers.sort(([, a], [, b]) => b.version - a.version);
   }
 
-  /** The announced configuration of this version, or why there is none to accept. */
+  /** The configuration with this version that peers announced, or the reason why an operator cannot accept one. */
   offered(version: number): EnsembleConfig | string {
     const offers = this.#offers.filter(([, config]) => config.version === version);
     if (offers.length === 0) return `this server is not waiting to accept a configuration ${formatZxid(version)}`;
     const senders = offers.map(([from]) => from);
     if (new Set(senders.map((from) => this.#lastReceived.get(from)?.config)).size === 1) return offers[0][1];
-    return `${serverList(senders)} announce different configurations as ${formatZxid(version)}`;
+    return `${serverList(senders)} announce different configurations with version ${formatZxid(version)}`;
   }
 }
 

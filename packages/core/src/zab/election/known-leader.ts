@@ -13,7 +13,7 @@ export class KnownLeader {
     return this.#found && { state: this.#found.state, ...this.#found.vote };
   }
 
-  /** The vote by which `leader` was found. */
+  /** The winning vote of the election, if it elected `leader`. */
   voteFor(leader: number): Vote | undefined {
     const vote = this.#found?.vote;
     return vote?.leader === leader ? vote : undefined;

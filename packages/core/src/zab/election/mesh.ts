@@ -173,7 +173,7 @@ export class ElectionMesh {
 
   #unanswered(connection: Connection, sid: number): void {
     connection.answerBy = Infinity;
-    // The election is over, and a peer that agreed with the vote had no reason to reply.
+    // Once the election is over, silence is normal: a peer that agreed with our vote had no reason to reply.
     if (!this.#o.isLooking()) return;
     const peer = this.#peers.get(sid)!;
     peer.answerMs = Math.min(peer.answerMs * 2, meshLimits.answerMaxMs);
@@ -185,7 +185,7 @@ export class ElectionMesh {
     const peer = this.#peers.dialEnded(dial);
     if (peer === undefined) return connection.link.close();
     peer.reachedAt = this.#now;
-    // The peer connected first.
+    // Drop the connection just dialed if the peer has connected to this server in the meantime.
     if (peer.connection !== undefined) return connection.link.close();
     this.#sendHandshake(connection.link);
     if (peer.sid > this.#o.sid) {
@@ -242,13 +242,15 @@ export class ElectionMesh {
       const reason = `server ${sid} announces election port ${ports[0]}, but is configured here with ${ports[1]}: two servers may have this id, or the server lines differ`;
       this.#warn(link, 'does not match the configuration', reason);
     }
-    // Compare only accepted connections: a dialed name may resolve to another address of the same server.
+    // Compare hosts only for incoming connections: a dialed name may resolve to several addresses of one server.
     if (former === undefined || sid < this.#o.sid || hostOf(former.link) === hostOf(link)) return;
     const reason = `server ${sid} is connected from ${former.link.address} too: two servers may have this id`;
     this.#warn(link, 'replaces an existing one', reason);
   }
 
-  /** Handles a callback request from a smaller id. The peer may have lost a connection that still looks open here. */
+  /**
+   * Handles a dial-back request from a server with a smaller id, which may have lost a connection we still see open.
+   */
   #callBack(connection: Connection, peer: Peer): void {
     const former = peer.connection;
     this.#drop(connection);

@@ -53,7 +53,10 @@ export function listsVoters({ config }: Notification, expected: readonly number[
   }
 }
 
-/** A vote is never older than the voter's own history, so a vote in epoch 0 proves that it never had a leader. */
+/**
+ * True if the sender has never had a leader. A vote is never older than its sender's own history, so a vote in epoch 0
+ * proves that.
+ */
 export const isEmpty = ({ state, zxid, peerEpoch }: Notification): boolean =>
   state === 'looking' &&
   peerEpoch !== undefined &&

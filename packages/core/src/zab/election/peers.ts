@@ -6,7 +6,7 @@ import type { Quorums } from '../quorum.ts';
 import { meshLimits } from './connection.ts';
 import type { Connection } from './connection.ts';
 
-/** A server this one is connected to or wants to be. */
+/** Another server to which this server has, or is trying to open, an election connection. */
 export interface Peer {
   readonly sid: number;
   connection: Connection | undefined;
@@ -15,7 +15,7 @@ export interface Peer {
   dialAt: number;
   /** Delay after the next failed dial. */
   backoffMs: number;
-  /** Current reply timeout. */
+  /** How long this peer may leave a notification unanswered before its connection is replaced. */
   answerMs: number;
   /** Time of the last successful dial. */
   reachedAt: number;
@@ -28,7 +28,7 @@ export interface DialOptions {
   /** Allocates a dial id, unique across the election and quorum ports. */
   readonly nextDial: () => number;
   readonly dial: (dial: number, addresses: readonly PeerAddress[]) => void;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
 }
 
@@ -84,7 +84,7 @@ export class Peers {
     this.#peers.set(peer.sid, peer);
   }
 
-  /** Voters are remembered without a connection, others are not. */
+  /** Forgets a non-voter that has neither a connection nor a dial in progress. Voters are always kept. */
   forgetIfIdle(peer: Peer): void {
     if (peer.connection !== undefined || peer.dial !== undefined) return;
     if (!this.#o.quorums().isVoter(peer.sid)) this.#peers.delete(peer.sid);
@@ -94,7 +94,7 @@ export class Peers {
     return electionAddresses(this.#o.quorums(), sid) ?? callback;
   }
 
-  // Dial schedule.
+  // Scheduling of connection attempts to peers.
 
   /** Resets the backoffs, and schedules an immediate dial of every disconnected voter. */
   dialVotersNow(self: number, now: number): void {
@@ -153,7 +153,7 @@ export class Peers {
   }
 }
 
-/** Undefined for a non-member. */
+/** The election addresses of server `sid`; undefined if it is not a member. */
 export function electionAddresses(quorums: Quorums, sid: number): PeerAddress[] | undefined {
   return quorums.member(sid)?.addresses.map(({ host, electionPort }) => ({ host, port: electionPort }));
 }

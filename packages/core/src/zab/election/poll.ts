@@ -25,7 +25,7 @@ export interface ElectionMemory {
   readonly failed: FailedCandidates;
   readonly validator: VoteValidator;
   readonly split: SplitVote;
-  /** This server has had an established leader since it started, so its election connections already exist. */
+  /** True if this server has had an established leader since startup, so its election connections already exist. */
   wasEstablished: boolean;
   /** Elections since the last established leader, including the current one. */
   elections: number;
@@ -36,7 +36,7 @@ export class Poll {
   round: number;
   /** The winning vote. Once it is set, the election is over. */
   decision: Vote | undefined;
-  /** The leader had followers already when this server found it. */
+  /** True if the leader already had followers when this server found it. */
   hasJoinedOthers = false;
   readonly #o: ElectionOptions;
   readonly #memory: ElectionMemory;
@@ -126,7 +126,7 @@ export class Poll {
     this.#participants.add(from);
     if (candidacy.isCounted) split.received(from, now);
     this.#received.add(from, vote);
-    // A non-voter never resolves a split, so it defers to the voters. Their candidate may need it as a joining voter.
+    // A non-voter retries a failed candidate that a quorum votes for: the candidate may need it as a joining voter.
     if (!candidacy.isCounted && this.#received.hasQuorum(vote)) failed.endBackoff(vote.leader, now);
     if (this.#prefers(from, vote, now)) {
       const { leader, zxid, round, peerEpoch } = vote;
@@ -148,7 +148,7 @@ export class Poll {
     if (vote === undefined) return;
     if (vote.state === 'leading' && vote.leader === from && !this.#claimedLeaders.has(from)) {
       this.#claimedLeaders.add(from);
-      // Resend soon: followers name their leader only when asked, and the leader may need this server for a quorum.
+      // Resend our vote soon: followers name their leader only when asked, and it may need this server for a quorum.
       this.#waitMs = this.#o.minMs;
       this.#silenceAt = now + this.#waitMs;
     }
@@ -180,7 +180,7 @@ export class Poll {
     const own = this.#proposal;
     if (!this.#isEligible(vote.leader) || failed.isInBackoff(vote.leader, now)) return false;
     const isGivenUp = own !== undefined && failed.isInBackoff(own.leader, now);
-    // A voter that backs a candidate without weight knows a proposed configuration in which it has some.
+    // Ignore a candidate's weight of 0 if another voter backs it: a proposed configuration must give it weight.
     const weight = from !== vote.leader && this.#o.quorums().isVoter(vote.leader) ? (): number => 1 : this.#weight;
     return isBetter(vote, isGivenUp ? { ...own, leader: -1 } : own, weight);
   }
@@ -193,7 +193,7 @@ export class Poll {
 
   readonly #weight = (sid: number): number => this.#o.quorums().weight(sid);
 
-  // This server's vote.
+  // Choosing and updating this server's vote.
 
   #startRound(): void {
     this.#received.clear();
@@ -206,7 +206,7 @@ export class Poll {
     return this.#memory.emptyVoters.missing(this.#o.quorums().voters, this.#o.sid);
   }
 
-  /** When no voter has been in an ensemble, nothing can be lost: this server votes. */
+  /** Lets this empty server vote if no voter has ever been in an ensemble, because then no data can be lost. */
   #tryNewEnsemble(now: number): void {
     const { candidacy } = this.#memory;
     if (!candidacy.isUnknown || candidacy.hasPast || this.#missingVoters.length > 0) return;
@@ -276,7 +276,7 @@ export class Poll {
     )?.leader;
   }
 
-  /** A better candidate in backoff that votes for itself, and without which there is no quorum. */
+  /** Finds a candidate that is in backoff but needed for a quorum, votes for itself, and beats our current vote. */
   #indispensable(now: number): number | undefined {
     const { failed } = this.#memory;
     return this.#received.indispensable.find(
@@ -284,9 +284,7 @@ export class Poll {
     )?.leader;
   }
 
-  /**
-   * If this server has won: the voters that did not vote for it. It may need a joining voter that peers do not know.
-   */
+  /** Once this server has won: the voters that did not vote for it, who may not know a joining voter it needs. */
   get unawareVoters(): number[] {
     const { sid } = this.#o;
     if (this.decision?.leader !== sid) return [];

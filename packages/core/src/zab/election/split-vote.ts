@@ -5,11 +5,12 @@
 import type { Quorums } from '../quorum.ts';
 
 /**
- * Time until a vote counts as split, and between attempts to resolve it. A healthy election takes a few round trips.
+ * Time until an undecided election counts as a split vote, and between attempts to resolve the split. A healthy
+ * election takes a few round trips.
  */
 export const splitMs = 2000;
 
-/** Delay between the servers' attempts to resolve a split. It exceeds a round trip, or two could swap votes forever. */
+/** Stagger between servers' attempts to resolve a split vote. Below a round trip, two could swap votes forever. */
 const apartMs = 100;
 
 export class SplitVote {
@@ -17,7 +18,7 @@ export class SplitVote {
   readonly #quorums: () => Quorums;
   readonly #takePart = new Set<number>();
   #attempts = 0;
-  /** Time of the next attempt to resolve the split; Infinity until a quorum takes part. */
+  /** Time of the next attempt to resolve a split vote; Infinity until a quorum takes part in the election. */
   at = Infinity;
 
   constructor(self: number, quorums: () => Quorums) {
@@ -38,7 +39,10 @@ export class SplitVote {
     if (this.at === Infinity && isQuorum) this.at = this.#next(now);
   }
 
-  /** Schedules the next attempt. True if it is this server's turn to drop its candidate; never at the first attempt. */
+  /**
+   * Schedules the next attempt to resolve a split vote. True if it is this server's turn to drop its candidate; never
+   * at the first attempt.
+   */
   attempt(now: number): boolean {
     const { voters } = this.#quorums();
     this.at = this.#next(now);

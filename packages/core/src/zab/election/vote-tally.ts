@@ -54,7 +54,10 @@ export class VoteTally {
     return isLeader && needed.isQuorum(this.supporters(vote, isOwn));
   }
 
-  /** The votes of candidates for themselves, if the other servers that have voted are no quorum without them. */
+  /**
+   * The votes that candidates cast for themselves, limited to candidates without which the servers that have voted so
+   * far form no quorum.
+   */
   get indispensable(): ReceivedVote[] {
     const hasVoted = (sid: number): boolean => sid === this.#self || this.#votes.has(sid);
     return [...this.#votes]

@@ -6,7 +6,7 @@ import type { Notification } from '@corral/protocol';
 import type { Quorums } from '../quorum.ts';
 import type { ReceivedVote } from './vote.ts';
 
-/** A round that is further ahead than this must be corrupt or forged. */
+/** An election round more than this far ahead of the local round must be corrupt or forged. */
 const roundStepMax = 2 ** 32;
 export const roundMax = 2 ** 52;
 /** Suffix of warnings about a configuration mismatch. */
@@ -24,7 +24,7 @@ export class VoteValidator {
     this.#warn = warn;
   }
 
-  /** Call at the start of each election. */
+  /** Forgets which warnings were logged. Call at the start of each election. */
   clear(): void {
     this.#noted.clear();
   }
@@ -40,7 +40,7 @@ export class VoteValidator {
     return { state, leader, zxid, round, peerEpoch: peerEpoch ?? ballotNone, version };
   }
 
-  /** Rejects a round so far ahead of `own` that the counter could overflow. */
+  /** Rejects an election round so far ahead of this server's round (`own`) that the counter could overflow. */
   isPlausible(from: number, round: number, own: number): boolean {
     if (round <= own + roundStepMax && round <= roundMax) return true;
     this.noteOnce(from, `server ${from} claims election round ${round}, far from ${own}: its vote is ignored`);

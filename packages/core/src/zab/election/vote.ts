@@ -33,8 +33,8 @@ export function isBetter(vote: Vote, than: Vote | undefined, weight: (sid: numbe
 }
 
 /**
- * Vote equality for counting a quorum. Among servers that follow or lead, zxid and round may differ: each has them from
- * the election it took part in.
+ * Vote equality for counting a quorum. Among servers that follow or lead, zxid and round may differ: each keeps the
+ * values from the election it took part in.
  */
 export function isEqualVote(a: ReceivedVote, b: ReceivedVote): boolean {
   if (a.leader !== b.leader) return false;

@@ -9,15 +9,15 @@ import type { Handshake, Leading } from './leader-interface.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
 export const admissionLimits = {
-  /** Connections without a handshake. Above this limit, the oldest is closed. */
+  /** Limit on quorum port connections that have not sent a handshake. Above it, the oldest is closed. */
   handshakesMax: 64,
-  /** Handshake timeout. */
+  /** Time allowed for a new connection to send FOLLOWERINFO or OBSERVERINFO. */
   handshakeTimeoutMs: 3000,
-  /** Connections per server id in discovery or synchronization. */
+  /** Limit on connections with the same server id that are still in discovery or synchronization. */
   perServerMax: 4,
   /** Limit on connected servers that are in no configuration. */
   joinersMax: 16,
-  /** Total size of incomplete packets. Must exceed the largest request of a learner. */
+  /** Limit on the total bytes of partly received packets. Must exceed the largest request of a learner. */
   unfinishedBytesMax: 96 << 20,
 } as const;
 
@@ -49,7 +49,7 @@ export class Admission {
     return Math.min(admissionLimits.handshakeTimeoutMs, this.#leading.known.options.initLimitMs);
   }
 
-  /** Before a connection is added: evicts the oldest one without a handshake, if their limit is reached. */
+  /** Evicts the oldest connection without a handshake if there are too many. Call before adding a connection. */
   makeRoom(): void {
     const unidentified = this.#all(({ state }) => state === 'greeting');
     if (unidentified.length >= admissionLimits.handshakesMax)
@@ -68,7 +68,7 @@ export class Admission {
     const live = this.#leading.isServing ? older.find(({ isForwarded }) => isForwarded) : undefined;
     if (live !== undefined) return this.#wait(learner, handshake, live);
     if (older.length >= admissionLimits.perServerMax)
-      this.#leading.drop(older[0], 'the same server has connected again');
+      this.#leading.drop(older[0], 'the same server has opened too many newer connections');
     const joiners = this.#all((other) => other.state !== 'greeting' && !quorums.knows(other.sid));
     if (!quorums.knows(sid) && joiners.length >= admissionLimits.joinersMax)
       throw new ProtocolError(

@@ -37,7 +37,7 @@ export class Broadcast implements Ordering {
   #proposed: Zxid;
   #traced: Zxid;
   #ownAcked: Zxid;
-  /** While above `#ownAcked`, the local log must make progress within syncLimit of `#awaitedSince`. */
+  /** Detects a stalled disk: until this zxid is durable, the log must advance within syncLimit of `#awaitedSince`. */
   #awaitedZxid: Zxid;
   #awaitedSince = Infinity;
   readonly #confirmations: Confirmations;
@@ -64,7 +64,7 @@ export class Broadcast implements Ordering {
     return this.#proposed;
   }
 
-  /** Set if the quorum is lost, or if the local disk has stalled and the other voters could do without this server. */
+  /** Why the leader must step down: it lost its quorum, or its disk stalled and the other voters form a quorum. */
   get stepDownReason(): string | undefined {
     const { now, options, quorums } = this.#known;
     const isLate = this.#awaitedZxid > this.#ownAcked && now - this.#awaitedSince > options.syncLimitMs;
@@ -80,7 +80,7 @@ export class Broadcast implements Ordering {
     return this.#confirmations.count;
   }
 
-  // Propose.
+  // Proposing transactions.
 
   begin(zxid: Zxid): JuteWriter {
     invariant(zxid === nextZxid(this.#proposed), 'proposal zxids have no gap', { zxid, last: this.#proposed });
@@ -132,7 +132,7 @@ export class Broadcast implements Ordering {
     this.flushStreams();
   }
 
-  // Acknowledge.
+  // Counting ACKs of proposals.
 
   /** The leader's own ACK: its log is durable up to `zxid`. */
   accepted(zxid: Zxid): void {
@@ -151,7 +151,7 @@ export class Broadcast implements Ordering {
     if (zxid < learner.awaitedZxid) learner.awaitedSince = this.#known.now;
   }
 
-  // Commit.
+  // Committing proposals that a quorum has acknowledged.
 
   tryCommit(): void {
     const { history } = this.#known;
@@ -290,7 +290,7 @@ export class Broadcast implements Ordering {
     this.#confirmations.answer();
   }
 
-  // Sending.
+  // Sending packets to learners.
 
   /** Writes a packet for one learner, ordered after everything broadcast so far. */
   sendTo(learner: LearnerProgress, write: (out: JuteWriter) => void): void {
@@ -317,7 +317,7 @@ export class Broadcast implements Ordering {
     this.#streams.flush();
   }
 
-  /** Commits and unicast packets are sent at the end of the step. Proposals wait for the turn, to form a batch. */
+  /** Sends commits and unicast packets after each input. Proposals are batched until the next event loop turn. */
   flush(): void {
     if (this.#hasCommitted) this.flushStreams();
     this.#hasCommitted = false;

@@ -17,7 +17,7 @@ interface Caller {
 const callersMax = 128;
 
 export class EarlyLearners {
-  /** In order of arrival. */
+  /** Learner connections that wait for this server to start leading, in order of arrival. */
   readonly #callers = new Map<number, Caller>();
 
   add(connection: number, link: PeerLink, now: number): void {
@@ -69,7 +69,7 @@ export class EarlyLearners {
     }
   }
 
-  /** Called when this server becomes a learner. */
+  /** Closes all waiting learner connections. Called when this server becomes a follower or observer. */
   dismissAll(): void {
     for (const connection of [...this.#callers.keys()]) this.#end(connection);
   }

@@ -16,10 +16,13 @@ import { epochMax } from '@corral/protocol';
  */
 const stepMin = 64;
 const stepMax = 1024;
-/** In units of initLimit: the wait before a claim is granted, and the time until it is forgotten. */
+/**
+ * In units of initLimit: how long a member must claim a higher accepted epoch before the leader starts a new epoch
+ * (`patience`), and how long a claim is remembered (`memory`).
+ */
 const patience = 3;
 const memory = 6;
-/** Backoff between two epochs started for claims, in units of initLimit. It doubles each time. */
+/** Bounds of the doubling delay between epochs started to let a member rejoin, in units of initLimit. */
 const pauseMin = 30;
 const pauseMax = 7200;
 
@@ -32,7 +35,7 @@ interface Claim {
 export class EpochClaims {
   readonly #unitMs: number;
   readonly #claims = new Map<number, Claim>();
-  /** The next discovery picks an epoch above this. 0 without claims. */
+  /** The next discovery picks an epoch above this value. 0 if no member claims a higher accepted epoch. */
   #floor = 0;
   #step = stepMin;
   #notBefore = -Infinity;
@@ -52,13 +55,16 @@ export class EpochClaims {
     claim.last = now;
   }
 
-  /** Drops the claim of a member that has joined. */
+  /** Forgets a member's claim of a higher accepted epoch, once the member has joined the leader. */
   isIn(sid: number): void {
     this.#claims.delete(sid);
     this.#forget();
   }
 
-  /** A member that has waited long enough for a new epoch. `lookedAt`: time of its last LOOKING notification. */
+  /**
+   * Returns a member whose claim of a higher accepted epoch has lasted long enough to justify a new epoch. `lookedAt`
+   * gives the time of a member's last LOOKING notification.
+   */
   due(now: number, lookedAt: (sid: number) => number): number | undefined {
     if (this.#claims.size === 0 || now < this.#notBefore) return undefined;
     const patienceMs = patience * this.#unitMs;
@@ -69,7 +75,10 @@ export class EpochClaims {
     return undefined;
   }
 
-  /** Raises the floor toward the highest claim, at most one step above `accepted` or the previous floor. */
+  /**
+   * Raises the epoch that the next discovery must exceed (the floor) toward the highest epoch that a member claims, by
+   * at most one step above `accepted` or the previous floor.
+   */
   adopt(accepted: number): void {
     let claimed = 0;
     for (const claim of this.#claims.values()) claimed = Math.max(claimed, claim.accepted);
@@ -77,13 +86,15 @@ export class EpochClaims {
     this.#step = Math.min(2 * this.#step, stepMax);
   }
 
-  /** Starts the backoff after a new epoch was started for a claim. */
+  /** Records that a new epoch was started to let a member rejoin, and delays the next such epoch. */
   granted(now: number): void {
     this.#notBefore = now + this.#pause * this.#unitMs;
     this.#pause = Math.min(this.#pause * 2, pauseMax);
   }
 
-  /** Expires old claims, and returns the epoch that the next discovery must exceed. */
+  /**
+   * Expires members' old claims of a higher accepted epoch, and returns the epoch that the next discovery must exceed.
+   */
   floor(now: number): number {
     for (const [sid, { last }] of this.#claims) if (now - last > memory * this.#unitMs) this.#claims.delete(sid);
     this.#forget();

@@ -10,7 +10,7 @@ import type { Broadcast } from './broadcast.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import type { MemberState } from '../member-state.ts';
 
-/** Session owners that fit into one packet. */
+/** Maximum number of (session, owning server) pairs in one handover packet. */
 const ownersMax = Math.floor((limits.fieldBytesMax - 8) / 16);
 
 export class HandOver {
@@ -28,7 +28,7 @@ export class HandOver {
       broadcast.sendTo(learner, (out) => writePacket(out, packetTypes.handOver, zxidNone));
   }
 
-  /** The learner has sent its last request. */
+  /** Records a learner's confirmation of the handover: it forwards no more requests. */
   answered(learner: LearnerProgress): void {
     if (this.#asked.has(learner)) this.#holding.add(learner);
   }
@@ -53,7 +53,7 @@ export class HandOver {
     let best: LearnerProgress | undefined;
     for (const learner of confirmed) {
       if (!quorums.isVoter(learner.sid)) continue;
-      if (quorums.weight(learner.sid) === 0) continue; // no election would choose it either
+      if (quorums.weight(learner.sid) === 0) continue; // a voter with weight 0 cannot be elected
       if (best === undefined || learner.acked > best.acked) best = learner;
     }
     return best?.sid;

@@ -137,7 +137,8 @@ export class LeaderDiscovery {
   }
 
   #inform(learner: LearnerProgress): void {
-    // A non-member must not accept an epoch that may still fail, because no later leader raises its epoch for it.
+    // Send a non-member LEADERINFO only after discovery: if it accepted an epoch that then failed, no later leader
+    // would raise its own epoch to admit it.
     if (!this.#isOver && !this.#known.quorums.knows(learner.sid)) return;
     learner.state = 'informed';
     const frame = beginPacket(learner.out, packetTypes.leaderInfo, epochStart(this.#discovery.epoch!));
@@ -160,7 +161,7 @@ export class LeaderDiscovery {
     learner.make = roster === undefined ? 'apache' : 'corral';
     learner.key = roster?.key ?? '';
     if (this.#isOver) return this.#next.joined(learner);
-    if (current === undefined) return; // accepted this epoch before, perhaps from another leader: does not count
+    if (current === undefined) return; // the learner had already accepted this epoch, so its ACK does not count
     if (isAhead(current, packet.zxid, epochs.current, this.#initialLast)) {
       throw new ProtocolError(
         `the learner has a more recent history (${formatZxid(packet.zxid)}, epoch ${current}) than this leader`,
@@ -192,7 +193,7 @@ export class LeaderDiscovery {
   /** Rejects a learner with another history id, without overwriting its data. */
   #rejectForeignHistory(learner: LearnerProgress): void {
     const { identity } = this.#parts;
-    // Only an established leader knows that its own history is the ensemble's.
+    // Send our history id to the rejected learner only once established: before that, ours may be the wrong one.
     if (this.#leading.isServing)
       writePacket(
         learner.out,

@@ -5,7 +5,7 @@ import type { MemberState } from '../member-state.ts';
 
 export interface Leading {
   readonly known: MemberState;
-  /** Keyed by connection number. */
+  /** The connected learners, by connection number. */
   readonly learners: ReadonlyMap<number, LearnerProgress>;
   /** True once a quorum has acknowledged NEWLEADER. */
   readonly isServing: boolean;

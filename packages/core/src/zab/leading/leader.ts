@@ -81,12 +81,12 @@ export class Leader implements Role, Leading {
     return this.isServing ? this.#broadcast : undefined;
   }
 
-  /** Undefined during discovery. */
+  /** The broadcast phase (proposals, ACKs and commits); undefined during discovery. */
   get #broadcast(): Broadcast | undefined {
     return this.#synchronizer.broadcast;
   }
 
-  // Connections.
+  // Connections from learners.
 
   opened(connection: number, link: PeerLink): void {
     invariant(!this.#learners.has(connection), 'a connection is opened once', { connection });
@@ -141,7 +141,7 @@ export class Leader implements Role, Leading {
   drained(connection: number): void {
     const learner = this.#learners.get(connection);
     if (learner?.state !== 'sending') return;
-    // Wait for the next turn: a fast network would drain again at once, and starve all other sockets.
+    // Resume sending in the next event loop turn: a fast link would drain again at once and starve other sockets.
     this.#drained.add(learner);
     this.#parts.term.requestTurn();
   }
@@ -155,7 +155,7 @@ export class Leader implements Role, Leading {
   }
 
   dialFailed(): void {
-    // A leader never dials.
+    // Nothing to do: a leader opens no outgoing quorum connections.
   }
 
   drop(learner: LearnerProgress, reason: string): void {
@@ -176,7 +176,7 @@ export class Leader implements Role, Leading {
     this.#admission.gone(learner);
   }
 
-  // Packets.
+  // Handlers for packets from learners.
 
   static readonly #handlers = new Map<number, Handler>([
     [packetTypes.followerInfo, (leader, learner, packet) => leader.#admission.receiveHandshake(learner, packet, false)],
@@ -211,7 +211,7 @@ export class Leader implements Role, Leading {
     this.known.claims.isIn(learner.sid);
   }
 
-  // Broadcast.
+  // Broadcast phase: proposals, ACKs and commits.
 
   accepted(zxid: Zxid): void {
     this.#broadcast?.accepted(zxid);
@@ -231,7 +231,7 @@ export class Leader implements Role, Leading {
     if (packet.zxid !== zxidNone) this.#broadcast?.ponged(learner);
   }
 
-  // Handover.
+  // Planned handover of leadership.
 
   /** Starts a handover. Undefined if this leader is not established yet. */
   handOver(): HandOver | undefined {

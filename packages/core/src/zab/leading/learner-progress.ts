@@ -48,12 +48,12 @@ export class LearnerProgress {
   hasHistory = false;
   /** The learner's log is durable up to this zxid. Never decreases, and never exceeds the last proposal. */
   acked: Zxid = zxidZero;
-  /** Last ACK recorded in the trace. Always `traced <= acked`. */
+  /** Zxid of the learner's last ACK recorded in the decision trace. Always `traced <= acked`. */
   traced: Zxid = zxidZero;
   /** Last zxid sent during synchronization. While the state is `sending`, later entries stay in the history. */
   cursor = zxidZero;
   snapshot: SnapshotSource | undefined;
-  /** `none` until synchronization starts. */
+  /** How this learner is synchronized; `none` until synchronization starts. */
   sync: 'none' | 'DIFF' | 'TRUNC' | 'SNAP' = 'none';
   /** The learner is dropped at this time. Each packet extends it by initLimit, or by syncLimit once synchronized. */
   deadline: number;
@@ -64,7 +64,7 @@ export class LearnerProgress {
   queuedSince = Infinity;
   pings = 0;
   pongs = 0;
-  /** Rate limit units used in the turn `spentAt` (learner-rate-limit.ts). */
+  /** Rate limit units that this learner used in event loop turn number `spentAt` (learner-rate-limit.ts). */
   spent = 0;
   spentAt = -1;
   /** While true, the socket is paused until the next turn, and unparsed bytes wait in `kept`. */

@@ -5,7 +5,7 @@ import { packetTypes } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
 import type { LearnerProgress } from './learner-progress.ts';
 
-/** Budget of all learners together, and the minimum for each, in units of about 5 ns. */
+/** Work budget per event loop turn for all learners together, and the minimum for each, in units of about 5 ns. */
 const unitsPerTurn = 400_000;
 const unitsMin = 20_000;
 /** A request costs more than other packets, because it is prepared, logged and applied. */
@@ -17,7 +17,7 @@ export class LearnerRateLimit {
   readonly #askForTurn: () => void;
   #waiting: LearnerProgress[] = [];
   #turn = 0;
-  /** Units used by all learners in this turn. */
+  /** Work units used by all learners in this event loop turn. */
   #spent = 0;
   #allowance = unitsMin;
 
@@ -47,7 +47,7 @@ export class LearnerRateLimit {
     return this.#spent > unitsPerTurn && spentAt === this.#turn && spent > this.#allowance;
   }
 
-  /** Pauses a learner until the next turn. */
+  /** Stops reading from a learner until the next event loop turn. */
   postpone(learner: LearnerProgress): void {
     learner.isPostponed = true;
     learner.link.pause();

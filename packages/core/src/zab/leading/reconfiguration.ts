@@ -44,7 +44,7 @@ function changed(current: EnsembleConfig, joining: readonly string[], leaving: r
     members.set(sid, member);
   }
   if (![...members.values()].some(({ role }) => role === 'participant'))
-    throw new EnsembleConfigError('no voter would be left');
+    throw new EnsembleConfigError('no voter would be left after the reconfig: keep at least one participant');
   return members;
 }
 

@@ -56,7 +56,7 @@ export class Streams {
     endPacket(observers, body);
   }
 
-  /** Sends both buffers, after each learner's unicast packets. */
+  /** Sends the follower and observer broadcast buffers, after each learner's unicast packets. */
   flush(): void {
     const { durable } = this.#disk;
     const followers = viewOf(this.#toFollowers);

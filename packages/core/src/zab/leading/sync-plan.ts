@@ -13,7 +13,10 @@ export type SyncPlan =
   | { readonly kind: 'TRUNC'; readonly to: Zxid }
   | { readonly kind: 'SNAP' };
 
-/** Plans the way from a learner's `last` zxid to `committed`. A common zxid implies a common history up to it. */
+/**
+ * Chooses DIFF, TRUNC or SNAP to bring a learner from its `last` zxid to `committed`. A common zxid implies a common
+ * history up to it.
+ */
 export function planSync(history: History, last: number, committed: Zxid): SyncPlan {
   if (last === zxidZero) return history.last === zxidZero ? { kind: 'DIFF', after: zxidZero } : { kind: 'SNAP' };
   if (last < 0) return { kind: 'SNAP' };
@@ -40,7 +43,7 @@ export const beginningOf = ({ payload }: Entry): Uint8Array => payload.subarray(
 
 /** Send backlog, in bytes, at which a DIFF pauses. */
 export const syncBacklogMax = 1 << 20;
-/** Send backlog at which a SNAP pauses. It is lower, because serializing this much takes a few milliseconds. */
+/** Send backlog at which a SNAP pauses. Lower than for a DIFF, because serializing this much takes milliseconds. */
 export const snapshotBacklogMax = 1 << 19;
 
 /** Writes a committed transaction of a DIFF as PROPOSAL and COMMIT. */

@@ -48,7 +48,7 @@ export class Synchronizer {
     this.#initialLast = known.history.last;
   }
 
-  /** Undefined during discovery. */
+  /** The leader's broadcast phase (proposals, ACKs and commits); undefined during discovery. */
   get broadcast(): Broadcast | undefined {
     return this.#broadcast;
   }
@@ -72,7 +72,7 @@ export class Synchronizer {
     this.#checkEstablished();
   }
 
-  /** The first leader of an ensemble that may be reconfigured gives its configuration a version. */
+  /** Assigns the initial configuration its version, which the first leader does if reconfig is enabled. */
   #firstVersion(epoch: Epoch): EnsembleConfig {
     const { options } = this.#known;
     if (!options.reconfigEnabled || this.#config.version !== 0) return this.#config;
@@ -165,7 +165,7 @@ export class Synchronizer {
     writePacket(out, packetTypes.shared, entry.zxid, beginningOf(entry));
   }
 
-  /** Sends history until the backlog limit. At its end, the learner joins the broadcast. */
+  /** Sends history to a learner until its send backlog is full. Once all is sent, the learner joins the broadcast. */
   feed(learner: LearnerProgress): void {
     const { history } = this.#known;
     const { durable } = this.#parts.disk;
@@ -230,8 +230,8 @@ export class Synchronizer {
   }
 
   /**
-   * A demoted voter may already observe, under a configuration that is only proposed here. It still counts toward the
-   * old quorum, which is needed only to establish this leader. Otherwise the leader would wait for it forever.
+   * True for a demoted voter that already observes, under a configuration that this leader knows only as proposed. It
+   * counts toward the old configuration's quorum for establishing this leader, which would otherwise wait forever.
    */
   #hasGivenUpItsVote(sid: number): boolean {
     const { newest } = this.#known.quorums;
@@ -255,7 +255,7 @@ export class Synchronizer {
     this.#parts.term.established('leading', epochOf(broadcast.epochStart));
     app.lead(broadcast);
     for (const learner of this.#leading.learners.values()) if (learner.hasHistory) this.#sendUpToDate(learner);
-    // The configuration just activated may have removed this server. The learners know it now, and can elect another.
+    // Step down if the new configuration removed this server as a voter. The learners have it, and can elect a leader.
     if (!this.#known.quorums.isVoter(options.sid))
       this.#parts.term.leave('this server is not a voter in the new configuration');
   }

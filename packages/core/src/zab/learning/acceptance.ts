@@ -66,13 +66,13 @@ export class Acceptance {
       throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow ${formatZxid(last)}`);
     const config = app.check(zxid, data);
     const before = config && newestConfigIn(history, app);
-    // The tree may show a configuration beyond the history, learned only from election notifications.
+    // Activate the preceding configuration only if our history has it: the tree may show one known only from elections.
     if (before !== undefined && before.version <= last) term.configuration.precedes(before);
     disk.log(zxid, data);
     if (config !== undefined) term.configuration.propose(config);
   }
 
-  /** Throws ProtocolError if `zxid` was not proposed. */
+  /** Records the leader's COMMIT of `zxid`. Throws ProtocolError if `zxid` was not proposed. */
   commit(zxid: Zxid): void {
     if (zxid > this.#known.history.last)
       throw new ProtocolError(`received a commit of ${formatZxid(zxid)}, which was not proposed`);

@@ -16,7 +16,7 @@ export class Discovery {
   readonly #intake: Intake;
   /** The leader's epoch; 0 until LEADERINFO. */
   epoch = 0 as Epoch;
-  /** This server needs a snapshot, but has reported its last zxid so that its ACKEPOCH counts. */
+  /** True if this server needs a snapshot, but has reported its last zxid so that its ACKEPOCH counts. */
   hasDeferredSnapshot = false;
 
   constructor(parts: RoleParts, link: LeaderChannel, intake: Intake) {
@@ -60,7 +60,7 @@ export class Discovery {
     invariant(known.epochs.accepted === this.epoch, 'acceptedEpoch is durable before ACKEPOCH', known.epochs);
     const { isUnknown, replacement, history } = known;
     const wantsState = replacement.cause !== undefined || replacement.uncut?.epoch === this.epoch;
-    // An ACKEPOCH that requests a snapshot does not count, and the leader may need this one for its quorum.
+    // Defer a snapshot request: an ACKEPOCH that makes one does not count toward the quorum that the leader needs.
     this.hasDeferredSnapshot = wantsState && !isUnknown && current !== undefined;
     const last = isUnknown || (wantsState && !this.hasDeferredSnapshot) ? zxidNone : history.last;
     this.#link.promise(current, last, identity.signedId, this.#parts.roster.text);

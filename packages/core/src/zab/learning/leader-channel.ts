@@ -89,8 +89,8 @@ export class LeaderChannel implements LeaderAccess {
   }
 
   /**
-   * Replies to a ping with the active sessions. Those over the limit follow in extra packets without a zxid, because a
-   * leader that counted them as replies would confirm a sync too early.
+   * Replies to a ping with the active sessions. Sessions over the per-packet limit follow in extra packets without a
+   * zxid, because a leader that counted them as replies would confirm a sync too early.
    */
   pong(zxid: Zxid, touched: readonly (readonly [session: SessionId, timeoutMs: number])[]): void {
     const touches = touched.map(([session, timeoutMs]) => ({ session, timeoutMs }));

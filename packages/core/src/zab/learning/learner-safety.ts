@@ -38,7 +38,7 @@ export function checkAnnounced({ epochs: { accepted, current } }: MemberState, e
 export function checkKeepsCommitted({ known, app }: Pick<RoleParts, 'known' | 'app'>, leader: number, end: Zxid): void {
   const { committed, committedTxn } = known.history;
   if (end >= committed) return;
-  // A snapshot labeled with the start of an epoch hides its last zxid, so check the zxids of its nodes.
+  // A snapshot labeled with an epoch's start does not reveal its last transaction, so check the zxids in the tree.
   if (end >= committedTxn && !app.hasChangesBetween(end, committed)) return;
   const facts = { leader, end: formatZxid(end), decided: formatZxid(committed) };
   const what = 'the leader lacks committed transactions: this server keeps them and does not follow';
@@ -74,13 +74,16 @@ export function leaveAfter(error: unknown, known: MemberState, term: Term, leade
     const backoffMs = known.replacement.ask(known.now);
     const what = `the leader (server ${leader}) sent an unusable proposal: ${error.message}`;
     known.note('error', what, { waitMs: backoffMs });
-    return term.leaveFor(backoffMs, `a snapshot is needed to get past a proposal of leader ${leader}`);
+    return term.leaveFor(backoffMs, `a snapshot is needed to skip an unusable proposal from leader ${leader}`);
   }
   if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;
   term.leave(`rejected the leader (server ${leader}): ${error.message}`);
 }
 
-/** Describes a connection closed by the leader. A leader sends no reason, so this lists what it based its choice on. */
+/**
+ * Builds the log message for a connection closed by the leader. The leader sends no reason, so the message lists the
+ * local epochs, zxid and configuration that it may have rejected.
+ */
 export function whyClosed({ epochs, quorums, history }: MemberState, leader: number, phase: string): string {
   const what = `the leader (server ${leader}) closed the connection (${phase})`;
   if (phase !== 'discovery' && phase !== 'synchronisation') return what;

@@ -22,7 +22,7 @@ export class LearnerState {
   readonly #app: Application;
   readonly #divergence: Divergence;
   readonly #leader: number;
-  /** For each sync the transaction that has to be applied before the answer. */
+  /** For each pending sync request, the zxid that must be applied before it is answered. */
   readonly #syncs: Zxid[] = [];
   #mismatch: { readonly zxid: Zxid; readonly until: number; differing: number } | undefined;
 
@@ -46,7 +46,7 @@ export class LearnerState {
       this.answerSyncs(app.applied);
       if (this.#isWrong(entry.zxid, app.deliver(entry))) return entry.zxid;
     }
-    invariant(app.applied >= to, 'no transaction is left out', { applied: app.applied, to });
+    invariant(app.applied >= to, 'all ready commits are applied', { applied: app.applied, to });
     if (to > history.committed) history.commit(to);
     history.trim(history.committed);
     this.answerSyncs();

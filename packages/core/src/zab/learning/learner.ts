@@ -31,7 +31,7 @@ import type { Role } from '../zab.ts';
 type Phase = 'connecting' | 'discovery' | 'synchronisation' | 'established' | 'serving' | 'over';
 type Handler = (learner: Learner, packet: QuorumPacket) => void;
 
-/** Packets with which a leader builds on the learner's own history. */
+/** Synchronization packets that, unlike SNAP, rely on the learner's existing history. */
 const continuations: ReadonlySet<number> = new Set([packetTypes.shared, packetTypes.diff, packetTypes.trunc]);
 
 export class Learner implements Role {
@@ -56,7 +56,7 @@ export class Learner implements Role {
   readonly #acceptance: Acceptance;
   readonly #state: LearnerState;
   readonly #succession: Succession;
-  /** True once a handover has begun. The timeout is no longer extended, and early learners may connect here. */
+  /** True once a leader handover has begun: the timeout is no longer extended, and other learners may connect. */
   isEnding = false;
   readonly #since: number;
 
@@ -84,7 +84,7 @@ export class Learner implements Role {
     return this.phase === 'serving';
   }
 
-  // Connection.
+  // The connection to the leader.
 
   dialFailed(dial: number, reason: string): void {
     this.#dial.failed(dial, reason);
@@ -165,7 +165,7 @@ export class Learner implements Role {
   ]);
 
   #expect(phase: Phase, what: string): void {
-    if (this.phase !== phase) throw new ProtocolError(`${what} during ${this.phase}`);
+    if (this.phase !== phase) throw new ProtocolError(`unexpected packet ${what} during ${this.phase}`);
   }
 
   // Discovery and synchronization.
@@ -232,7 +232,7 @@ export class Learner implements Role {
     this.#succession.checkRole(this.#acceptance.durable);
   }
 
-  // Broadcast.
+  // Broadcast phase: proposals and commits from the leader.
 
   accepted(zxid: Zxid): void {
     this.#acceptance.written(zxid);
@@ -307,7 +307,7 @@ export class Learner implements Role {
   }
 
   turn(): void {
-    // A learner has no proposals to batch.
+    // Nothing to do per event loop turn: only a leader batches proposals.
   }
 
   get deadline(): number {

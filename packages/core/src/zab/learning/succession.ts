@@ -9,7 +9,7 @@ export class Succession {
   readonly #parts: RoleParts;
   readonly #leader: number;
   readonly #kind: 'following' | 'observing';
-  /** The last zxid of this role, and the next leader. */
+  /** Set once a leader change is announced: the last zxid under the current leader, and the successor's id. */
   #next: { readonly zxid: Zxid; readonly designated: number } | undefined;
 
   constructor(parts: RoleParts, leader: number, kind: 'following' | 'observing') {

@@ -18,9 +18,9 @@ export class Synchronization {
   #historyId = 0;
   /** The configuration in NEWLEADER. */
   config: EnsembleConfig | undefined;
-  /** This server must not follow the leader, however many vote for it. */
+  /** True if this server must not follow the current leader, however many servers vote for that leader. */
   isLeaderRejected = false;
-  /** The leader has sent a roster, so it runs Corral. */
+  /** True once the leader has sent a roster packet, a Corral extension that Apache leaders never send. */
   #hasRoster = false;
 
   /** `reached` is called when a TRUNC or SNAP is durable, with the new last zxid. */
@@ -32,7 +32,7 @@ export class Synchronization {
   }
 
   #begin(kind: 'DIFF' | 'TRUNC' | 'SNAP'): void {
-    if (this.kind !== 'none') throw new ProtocolError(`${kind} after ${this.kind}`);
+    if (this.kind !== 'none') throw new ProtocolError(`received ${kind} after ${this.kind} in one synchronization`);
     this.kind = kind;
     const { known } = this.#parts;
     const facts = { leader: this.#leader, kind, epoch: known.epochs.accepted };
@@ -76,7 +76,8 @@ export class Synchronization {
     checkKeepsCommitted(this.#parts, this.#leader, zxid);
     const snapshot = app.receiveSnapshot();
     this.#intake.stream(snapshot, () => {
-      // This server may be elected with the snapshot even if NEWLEADER, which names the configuration, never comes.
+      // Record the snapshot's configuration now: this server may be elected even if NEWLEADER, which names it, never
+      // comes.
       const { config } = snapshot;
       if (config !== undefined && config.version <= zxid) term.configuration.propose(config);
       this.#intake.waitFor((done) =>
@@ -88,11 +89,11 @@ export class Synchronization {
     });
   }
 
-  /** Activates the leader's committed configuration, because the coming snapshot holds only its successor. */
+  /** Activates the leader's committed configuration, because the coming snapshot holds only the newer, proposed one. */
   receiveActiveConfig({ data }: QuorumPacket): void {
     const text = readNewLeader(data);
     if (text === undefined || this.kind !== 'none')
-      throw new ProtocolError('the inForce packet is empty or out of order');
+      throw new ProtocolError('the inForce packet (active configuration) is empty or out of order');
     this.#parts.term.configuration.precedes(parseEnsembleConfig(text));
   }
 

@@ -45,7 +45,7 @@ export class ElectionNetwork {
     this.#places = places;
   }
 
-  // Faults.
+  // Injected network faults.
 
   isCut(a: number, b: number): boolean {
     return this.#cuts.has(`${a}|${b}`);
@@ -62,7 +62,7 @@ export class ElectionNetwork {
     this.#cuts.clear();
   }
 
-  /** Dials to it get no answer at all. */
+  /** Makes connection attempts to server `sid` hang without any answer. */
   blackHole(sid: number): void {
     this.#blackHoles.add(sid);
   }
@@ -77,7 +77,7 @@ export class ElectionNetwork {
     for (const deliver of held) deliver();
   }
 
-  // Connections.
+  // Simulated connections between servers.
 
   /** Opens a connection from a non-member, which can send arbitrary bytes. */
   outsider(to: Place): { send(bytes: Uint8Array): void; isOpen(): boolean } {

@@ -67,7 +67,7 @@ const initLimitMs = 2000;
 
 export class ElectionWorld implements Surroundings {
   now = 0;
-  /** Notifications that arrived. */
+  /** Number of election notifications delivered so far. */
   messages = 0;
   readonly servers = new Map<number, Server>();
   readonly random: (below: number) => number;
@@ -111,13 +111,13 @@ export class ElectionWorld implements Surroundings {
     this.#roleLost(b, a);
   }
 
-  // Inspection.
+  // Accessors for test assertions.
 
   at(sid: number): Server {
     return this.servers.get(sid)!;
   }
 
-  /** Like `1 follows 3, 2 follows 3, 3 leads`. */
+  /** A summary of the servers' roles, such as `1 follows 3, 2 follows 3, 3 leads`. */
   get story(): string {
     const verbs = { following: 'follows', observing: 'observes', leading: 'leads', looking: 'looks', down: 'is down' };
     return [...this.servers.values()]
@@ -129,7 +129,7 @@ export class ElectionWorld implements Surroundings {
       .join(', ');
   }
 
-  /** Everyone who is up has the same established leader. */
+  /** True if all running servers have the same established leader. */
   get isSettled(): boolean {
     const up = [...this.servers.values()].filter(({ state }) => state !== 'down');
     const leader = this.servers.get(up[0].leader ?? -1);
@@ -156,7 +156,7 @@ export class ElectionWorld implements Surroundings {
     return this.network.outsider(this.at(to));
   }
 
-  // Time.
+  // The simulated clock and timers.
 
   after(ms: number, run: () => void): void {
     const at = this.now + ms;
@@ -192,7 +192,7 @@ export class ElectionWorld implements Surroundings {
     });
   }
 
-  // Servers.
+  // Building and running the simulated servers.
 
   #build(server: Server): void {
     const { sid } = server;
@@ -314,7 +314,10 @@ export class ElectionWorld implements Surroundings {
     });
   }
 
-  /** Ends everything that depends on the server `gone`, for all or for `only`. */
+  /**
+   * Ends the roles of servers that needed server `gone` as their leader or for their quorum; `only` limits this to one
+   * server.
+   */
   #roleLost(gone: number, only?: number): void {
     for (const server of this.servers.values()) {
       if (server.sid === gone || (only !== undefined && server.sid !== only) || server.state === 'down') continue;

@@ -11,13 +11,13 @@ import { configOf } from './election-world.ts';
 export interface Setting {
   readonly sid?: number;
   readonly config?: EnsembleConfig;
-  /** Undefined for a server that may have lost its data. */
+  /** The server's last logged zxid; undefined if it may have lost its data. */
   readonly zxid?: number | undefined;
   readonly connected?: readonly number[];
   readonly peerType?: 'participant' | 'observer';
 }
 
-/** One election, with what it sends in words: `to: state leader/zxid round`. */
+/** Creates one server's election for a test. Its notifications are recorded as `to: state leader/zxid round`. */
 export function open(setting: Setting = {}) {
   const { sid = 1, config = configOf(3), connected = [1, 2, 3], peerType = 'participant' } = setting;
   const own: { zxid: number | undefined; epoch: number } = { zxid: 'zxid' in setting ? setting.zxid : 100, epoch: 1 };
