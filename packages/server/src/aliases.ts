@@ -1,4 +1,4 @@
-// Names of earlier releases, for programs that use this package. The server itself uses none of them.
+// Compatibility exports for programs written against earlier Corral releases. The server uses none of them.
 
 import { basename } from 'node:path';
 import { loadConfig as loadCurrent } from './config/load.ts';
@@ -65,7 +65,7 @@ export class Purger extends CurrentPurger {
   override async plan(): Promise<PurgePlan> {
     const paths = await super.plan();
     const names = paths.map((path) => basename(path));
-    // Not enumerable, so that the result still equals a plain array.
+    // The extra properties are not enumerable, so that the result still equals a plain array of paths.
     return Object.defineProperties(paths, {
       snapshots: { value: names.filter((name) => name.startsWith('snapshot.')) },
       logs: { value: names.filter((name) => name.startsWith('log.')) },

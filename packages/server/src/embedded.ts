@@ -15,7 +15,7 @@ export type FlatSettings = Readonly<Record<string, string | number | boolean>>;
 
 const plainProperties = new Set(rows.filter(([, row]) => row.from === 'plain').map(([, row]) => row.key));
 
-/** `readFile` supplies the myid file. Throws ConfigError if the settings are invalid. */
+/** Loads a configuration from key-value pairs, or throws ConfigError. `readFile` supplies the myid file. */
 export function loadSettings(settings: FlatSettings, readFile = readTextFile): LoadedConfig {
   const entries = Object.entries(settings);
   const file = entries.filter(([key]) => !plainProperties.has(key)).map(([key, value]) => `${key}=${String(value)}`);
@@ -32,7 +32,7 @@ export function loadSettings(settings: FlatSettings, readFile = readTextFile): L
   });
 }
 
-/** Settings for a server without sockets and files, whose core another program drives. */
+/** Builds the options of an in-memory server, which has no sockets or files and is driven by another program. */
 export function coreOptions(
   settings: FlatSettings,
   { sid, startedAt }: { readonly sid: number; readonly startedAt: number },

@@ -14,7 +14,7 @@ export type { DataDirHolder } from './storage/data-lock.ts';
 export { startServer } from './lifecycle/start-server.ts';
 export type { RunningServer } from './lifecycle/start-server.ts';
 export type { HeldPorts } from './net/peer-network.ts';
-/** Settings for a core that another program drives. */
+/** Options for an in-memory server, without sockets or files, that another program drives. */
 export { coreOptions } from './embedded.ts';
 export type { FlatSettings } from './embedded.ts';
 /** The four-letter words that this server answers. */
@@ -31,7 +31,7 @@ export { isUnused, planImport, runImport } from './data-tools/import.ts';
 export { Purger, dataDirInUse } from './aliases.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './data-tools/inspect.ts';
 export type { LogFacts, SnapshotFacts } from './data-tools/inspect.ts';
-/** The files of TLS and SASL. `@corral/server/authority` makes certificates. */
+/** Helpers for TLS and SASL configuration files. Certificates are created by `@corral/server/authority`. */
 export { warningDays } from './cluster/checks.ts';
 export { javaClientTls } from './security/java-client.ts';
 export { daysUntil } from './security/security.ts';

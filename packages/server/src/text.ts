@@ -38,7 +38,7 @@ export function toUtf8(name: string, bytes: Uint8Array): Buffer {
 export function decodeText(name: string, bytes: Uint8Array, invalid: InvalidText = 'refuse'): string {
   const buffer = toUtf8(name, bytes);
   if (invalid === 'mark' || isUtf8(buffer)) return buffer.toString();
-  // By line, so that a comment in another encoding does not change the values.
+  // Decode line by line, so that a comment in another encoding does not affect how the other lines are decoded.
   const lines = splitLines(buffer.toString('latin1')).map((line) => Buffer.from(line, 'latin1'));
   if (invalid === 'latin1') return lines.map((line) => line.toString(isUtf8(line) ? 'utf8' : 'latin1')).join('\n');
   throw new EncodingError(`${name} ${notUtf8} (line ${lines.findIndex((line) => !isUtf8(line)) + 1})`);

@@ -22,7 +22,7 @@ export interface ServingFacts {
   /** leader, follower, observer, standalone or read-only, as the server calls it. */
   readonly mode: string;
   readonly zxid: bigint;
-  /** This and the next two fields are null if the status comes from another member. */
+  /** Number of clients. Like the next two fields, null if another member reported this server's status. */
   readonly clients: number | null;
   readonly latencyMs: Latency | null;
   readonly version: string | null;
@@ -33,7 +33,7 @@ export type ServerFacts =
   /** Running, but electing a leader, loading data, or not answering `srvr`. */
   | { readonly kind: 'not serving'; readonly reason: string }
   | { readonly kind: 'unreachable'; readonly reason: string }
-  /** The client address is unknown; the server may still be serving. */
+  /** The member was not queried because its client port is unknown; it may still be serving. */
   | { readonly kind: 'not asked'; readonly reason: string };
 
 export type Ask = (endpoint: HostPort) => Promise<ServerFacts>;
@@ -88,7 +88,7 @@ export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutM
       if (answer.length > answerBytesMax) socket.destroy(new Error(`the response exceeds ${answerBytesMax >> 20} MiB`));
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // Keep a response that is followed by a reset.
+      // Ignore a socket error, such as a connection reset, if a response has already arrived.
       if (answer === '') reject(isConnected && error.code !== 'ETIMEDOUT' ? new NoAnswer() : error);
     });
     socket.on('close', () => {

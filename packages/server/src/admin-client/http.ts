@@ -69,7 +69,8 @@ export async function sendCommand(
   });
   if (response.status !== 404 || commandUrl.endsWith('/commands') || init.body instanceof ReadableStream)
     return response;
-  // The path is not admin.commandURL, so it may be the prefix of a proxy. A streamed body cannot be sent again.
+  // Retry under /commands: the URL's path may be a proxy prefix, not admin.commandURL. Streamed bodies cannot be
+  // retried.
   await response.body?.cancel();
   return sendTo(`${commandUrl}/commands`);
 }

@@ -14,7 +14,7 @@ export interface Transport {
   readonly token: { reveal(): string } | undefined;
 }
 
-/** Far above any expected response, yet small enough to parse without stalling the event loop. */
+/** Size limit of a member's response: generous, yet small enough to parse without stalling the event loop. */
 const responseBytesMax = 64 * 1024;
 
 /**

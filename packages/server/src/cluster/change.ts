@@ -22,7 +22,7 @@ export interface Preview {
   readonly changesNothing: boolean;
 }
 
-/** `server.4=host:2888:3888:participant;2181` as a member. */
+/** Parses a joining server, such as `server.4=host:2888:3888:participant;2181`. */
 export function parseJoining(text: string): Member {
   const match = /^server\.(\d{1,3})=(.+)$/.exec(text.trim());
   if (match === null) {
@@ -80,7 +80,7 @@ export const listed = (ids: readonly number[]): string =>
 
 export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
 
-/** The leader rejects duplicate addresses too, but does not name them. */
+/** Throws if two members share an address, naming it. The leader rejects duplicates too, but does not name them. */
 function refuseSharedAddresses({ members }: EnsembleConfig): void {
   const owners = new Map<string, number>();
   for (const { sid, addresses, client } of members.values()) {

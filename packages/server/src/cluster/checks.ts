@@ -24,11 +24,11 @@ export interface TreeFacts {
 
 export interface LiveFacts {
   readonly status: ClusterStatus;
-  /** Null when no server serves clients. */
+  /** Results of walking the znode tree; null when no server serves clients. */
   readonly tree: TreeFacts | null;
   /** Milliseconds by which this machine's clock is ahead of the servers'. */
   readonly clockAheadMs: number | null;
-  /** Null if the test write was refused; absent if none was attempted. */
+  /** Latency of a test write; null if it was refused, absent if none was attempted. */
   readonly writeMs?: number | null;
   /** Metrics without the prefix `zk_`, by the address of the server. */
   readonly metrics?: ReadonlyMap<string, Readonly<Partial<Record<string, number>>>>;
@@ -37,7 +37,7 @@ export interface LiveFacts {
 const limits = {
   /** With this many children, a getChildren reply approaches a megabyte. */
   children: 10_000,
-  /** Half the default jute.maxbuffer. */
+  /** Data size at which a znode is reported as large: half the default jute.maxbuffer. */
   bytes: 512 * 1024,
   averageMs: 20,
   clockMs: 1000,

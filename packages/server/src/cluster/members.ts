@@ -20,12 +20,12 @@ export interface MemberStatus {
   readonly address: string;
   readonly type: MemberRole | null;
   readonly state: ServerFacts['kind'];
-  /** Null exactly when the server is serving. */
+  /** Why the server is not serving; null while it is. */
   readonly reason: string | null;
   readonly role: string | null;
   readonly zxid: string | null;
   readonly epoch: number | null;
-  /** Number of transactions by which it lags the leader. */
+  /** Number of transactions by which this member lags the leader. */
   readonly lag: number | null;
   readonly clients: number | null;
   readonly latencyMs: Latency | null;
@@ -46,7 +46,7 @@ export interface ClusterStatus {
   readonly problems: readonly string[];
 }
 
-/** `config` is null if no server reported one. */
+/** Combines the members' responses into the ensemble's status. `config` is null if no server reported one. */
 export function clusterStatus(seen: readonly Seen[], config: EnsembleConfig | 'standalone' | null): ClusterStatus {
   const newest = newestZxid(seen);
   const members = seen.map((one) => memberStatus(one, newest));

@@ -58,11 +58,11 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
   ];
 }
 
-/** The review of one ZooKeeper setting, without cross-checks. */
+/** The verdict on one ZooKeeper setting, ignoring its interaction with other settings. */
 export interface ReviewedSetting {
   /** The setting's name as written in zoo.cfg. */
   readonly key: string;
-  /** Normalized for comparison. Secrets are masked. */
+  /** The setting's value, normalized for comparison. Secrets are masked. */
   readonly value: string;
   /** The normalized default; null if unknown. */
   readonly fallback: string | null;
@@ -131,7 +131,7 @@ export function reviewProperties(properties: Readonly<Record<string, string>>): 
     const reason = unused.get(entry);
     if (one.level === 'problem' && reason !== undefined) return [{ ...one, level: 'note', reason }];
     if (one.level !== 'note' || naming === 'cfg') return [one];
-    // Skip JVM properties and member lines.
+    // Skip JVM properties and the membership keys (server.N, group.N, weight.N).
     if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];
     return [{ ...reviewSetting('cfg', one.key, value), fallback: null }];
   });

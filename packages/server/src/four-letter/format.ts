@@ -68,7 +68,7 @@ export function* srvr(facts: ServerStatus): Generator<string> {
   yield* statisticsLines(facts);
 }
 
-/** `onlyAddress`: the single connection to show, for callers who may not see others. */
+/** The output of `stat`. `onlyAddress` limits it to one connection, for callers who may not see other clients. */
 export function* stat(facts: ServerStatus, onlyAddress: string | undefined): Generator<string> {
   yield* versionLines(facts);
   yield 'Clients:\n';

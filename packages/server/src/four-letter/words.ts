@@ -10,7 +10,7 @@ import { isLocalCaller } from '../util/addresses.ts';
 import { vote } from '../status/vote-status.ts';
 
 export interface Call {
-  /** Address and port. */
+  /** IP address and port of the client that sent the four-letter word. */
   readonly callerAddress: string;
   /** The eight-byte argument of stmk, if it was sent. */
   readonly argument?: Uint8Array;
@@ -18,7 +18,7 @@ export interface Call {
 
 interface Word {
   readonly audience: 'everyone' | 'local';
-  /** Also available while the server is not serving. */
+  /** If true, the word is also answered while the server is not serving clients. */
   readonly always: boolean;
   readonly render: (facts: ServerStatus, call: Call, mayShowClients: boolean) => Iterable<string>;
 }

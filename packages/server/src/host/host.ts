@@ -36,7 +36,7 @@ import { timerMs } from '../util/timers.ts';
 
 export interface HostParts {
   readonly options: ReplicaOptions;
-  /** Undefined for a standalone server. */
+  /** The ensemble and peer network options; undefined for a standalone server. */
   readonly member: MemberParts | undefined;
   readonly storage: Storage;
   readonly dirs: HistoryDirs;
@@ -84,13 +84,13 @@ const systemTime: Time = {
 };
 
 export class EngineHost {
-  /** Replaced only by `replaceState`. */
+  /** The server's state machine. Only a snapshot restore (`replaceState`) replaces it. */
   engine: Engine;
   /** The zxid of the last `replaceState`, or 0. Earlier transactions belong to a different tree. */
   restoredAt: number;
   readonly disk: Disk;
   readonly options: ReplicaOptions;
-  /** Undefined for a standalone server. */
+  /** The quorum and election ports; undefined for a standalone server. */
   readonly ports: MemberPorts | undefined;
   readonly #shell: Shell;
   readonly #snapDir: string;
@@ -103,7 +103,7 @@ export class EngineHost {
   /** Zxid and tree digest at intervals, oldest first. */
   readonly digests: { zxid: number; digest: bigint }[] = [];
 
-  /** The core owns the restored state. Nothing here may keep a reference, because the core may replace it. */
+  /** The engine takes ownership of `restored`. The host must keep no reference, as the engine may replace it. */
   constructor(parts: HostParts, restored: Restored) {
     const { options, logger, member } = parts;
     const ports = member && new MemberPorts(member, logger, (input) => this.step(input));

@@ -22,7 +22,7 @@ import { NodeFiles } from '../storage/node-files.ts';
 /** This file in an empty data directory means that the ensemble is new and the server has lost nothing. */
 export const initializeFile = (dataLogDir: string): string => `${dataLogDir}/initialize`;
 
-/** Throws RecoveryRefused if it is unsafe to start on the data on disk. */
+/** Recovers an ensemble member's state from disk. Throws RecoveryRefused if starting on that data is unsafe. */
 export function restoreAsMember(
   config: Config,
   membership: Membership,

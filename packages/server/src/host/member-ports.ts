@@ -110,7 +110,9 @@ export class MemberPorts {
     this.#clientConfig = config;
   }
 
-  /** Retries until aborted: the configuration is committed, and the other members already use the new address. */
+  /**
+   * Retries `bind` until aborted: the configuration is committed, and the other members already use the new address.
+   */
   async #retry(what: string, signal: AbortSignal, bind: () => Promise<void>): Promise<void> {
     for (let retries = 0; !signal.aborted; retries++) {
       try {

@@ -45,7 +45,7 @@ export function ensembleOptions(
   };
 }
 
-/** Local sessions are disabled on a standalone server, where every session is global. */
+/** Builds the replica's options. A standalone server disables local sessions: all its sessions are global. */
 export function replicaOptions(
   config: Config,
   startedAt: number,
@@ -101,7 +101,7 @@ function schemeOptions(
   };
 }
 
-/** The options that come from hot settings. */
+/** The replica options that come from settings that can change without a restart. */
 export function tuningOf(config: Config): Tuning {
   const { largeRequestThreshold: thresholdBytes, largeRequestMaxBytes: bytesMax } = config;
   return {

@@ -21,18 +21,22 @@ import { ClientThreads } from '../threads/client-threads.ts';
 interface Server {
   readonly config: Config;
   readonly host: EngineHost;
-  /** Read only after the first client connects, so it may be assigned late. */
+  /** Server status for the four-letter words. Not read until a client connects, so it may be assigned late. */
   readonly facts: HostStatus;
 }
 
-/** Undefined when the main thread serves the sockets. Throws ConfigError where sockets cannot move between threads. */
+/**
+ * Creates the client I/O threads; undefined if the main thread serves the sockets. Throws ConfigError if this runtime
+ * cannot move sockets between threads.
+ */
 export function clientThreads(
   config: Config,
   tls: Tls | undefined,
   failed: (reason: string) => void,
 ): ClientThreads | undefined {
   if (config.threads === 0) return undefined;
-  // Windows exposes no descriptors. An exiting worker would close its stale handles, and so other files of the process.
+  // Client threads pass sockets by file descriptor. Windows exposes none, and a server inside a worker would close
+  // stale descriptors on exit, which may belong to other files by then.
   if (process.platform === 'win32' || !isMainThread)
     throw new ConfigError(['threads: not available on Windows or inside a worker thread; set threads=0']);
   return new ClientThreads({ count: config.threads, tickMs: config.tickTimeMs, tls, failed });
@@ -83,7 +87,7 @@ export function clientPort(
   );
 }
 
-/** Logs one line a minute for each address and reason. A failed accept has no address. */
+/** Logs refused connections, once a minute per address and reason. A failed accept has no address. */
 function refusalReporter(logger: Logger): (address: string, reason: string) => void {
   const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
   return (address, reason) =>

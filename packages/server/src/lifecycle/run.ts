@@ -37,7 +37,7 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
   await logger.open();
   const server = await start(loaded, logger, env);
   if (typeof server === 'number') return server;
-  // Do not wait for a quorum, or the first member to start would never become ready.
+  // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
   return serve(server, loaded, logger, stop);
 }
@@ -119,7 +119,7 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
   logger.info({ ...where, dataDir: config.dataDir, config: configFile ?? 'defaults' }, message);
 }
 
-/** Runs before any other port opens, because loading the HTTP library would stall clients and peers. */
+/** Opens the AdminServer. Runs before other ports open, as loading the HTTP library would stall clients and peers. */
 async function openAdmin(server: CorralServer, logger: Logger): Promise<void> {
   try {
     const urls = await server.openAdmin();

@@ -42,7 +42,7 @@ const anyAddress = '0.0.0.0';
 
 const noPorts: HeldPorts = new Map();
 
-/** `env` supplies the OTEL_* variables. */
+/** The loaded configuration, plus the environment that supplies the OTEL_* variables. */
 type Setup = LoadedConfig & { readonly env?: NodeJS.ProcessEnv };
 
 export interface StartOptions {
@@ -170,7 +170,7 @@ export class CorralServer {
     applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
   }
 
-  /** The current values, including hot changes. */
+  /** The current settings, including changes made at runtime. */
   get config(): Config {
     return this.settings.config;
   }

@@ -7,7 +7,7 @@ const timeoutMs = 30_000;
 /** Before version 246, systemd drops a message whose sender has already exited. Repeating READY=1 is harmless. */
 const repeatDelaysMs = [1000, 2000, 5000, 20_000];
 
-/** Does nothing without NOTIFY_SOCKET. A failure is only logged. */
+/** Tells systemd that the server is ready. Does nothing without NOTIFY_SOCKET. A failure is only logged. */
 export async function notifyReady(env: NodeJS.ProcessEnv, logger: Logger): Promise<void> {
   if ((env['NOTIFY_SOCKET'] ?? '') === '') return;
   const { execFile } = await import('node:child_process');

@@ -29,7 +29,7 @@ export function handshakeReporter(logger: Logger, port: string): (address: strin
 
 export function reporterOf(logger: Logger): (note: Note) => void {
   const repeated = (): RepeatedNotes => new RepeatedNotes((level, message, facts) => logger[level](facts, message));
-  // Clients can trigger these warnings at will. Separate rate limiters keep one kind from suppressing another.
+  // Rate-limit the warnings that clients can trigger at will, per kind, so that one kind cannot suppress another.
   const [refusals, exceeded, throttled] = [repeated(), repeated(), repeated()];
   return (note) => {
     switch (note.kind) {

@@ -14,7 +14,7 @@ export type LogFields = Readonly<Record<string, unknown>>;
 export interface LogOptions {
   readonly level: LogLevel;
   readonly format: 'json' | 'pretty';
-  /** Usually standard output. */
+  /** The stream that log lines are written to, usually standard output. */
   readonly destination: Writable;
   /** Wall-clock time in milliseconds. */
   readonly now: () => number;
@@ -99,7 +99,7 @@ export class Logger {
     for (const line of buffered) this.#emit(line);
   }
 
-  /** Writes buffered lines as JSON. Does nothing after `open`. */
+  /** Writes the log lines buffered during startup as JSON. Does nothing once `open` has run. */
   flush(): void {
     const buffered = this.#buffered;
     this.#buffered = [];

@@ -4,7 +4,7 @@ import { RepeatedNotes } from '@corral/core';
 import type { ClientRefusal, Probe } from '@corral/core';
 import type { Logger } from './logger.ts';
 
-/** Refusals that also occur in a healthy ensemble are not warnings. */
+/** Log level and text for each reason to refuse a client. Reasons that occur in a healthy ensemble log as info. */
 const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn', reason: string]>> = {
   noLeader: ['info', 'this server is not part of a quorum'],
   restoring: ['info', 'this server is restoring a snapshot'],

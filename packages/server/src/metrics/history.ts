@@ -97,7 +97,7 @@ export class MetricsHistory {
   readonly #summaries: readonly { now: Summary; before: Summary; part: 'latency' | 'fsyncs' }[];
   readonly #read: () => Reading;
   readonly #began: number;
-  /** Samples so far. */
+  /** Number of samples recorded so far. */
   count = 0;
   #last: { readonly now: number; readonly requests: number };
 
@@ -119,13 +119,13 @@ export class MetricsHistory {
     const reading = this.#read();
     const rings = Object.values(this.#rings);
     for (const { now: summary, before, part } of this.#summaries) {
-      // The summary was reset by `srst`.
+      // A count below that of the last sample means that `srst` has reset the statistics.
       if (summary.count < before.count) before.reset();
       if (summary.count === before.count) continue;
       for (const ring of rings) ring[part].addDifference(summary, before);
       before.addDifference(summary, before);
     }
-    // Counters restart when the tree is replaced.
+    // The request counter restarts from 0 when a snapshot restore replaces the tree.
     const requests = reading.requests - (reading.requests < this.#last.requests ? 0 : this.#last.requests);
     for (const ring of rings) ring.add(wall, now - this.#last.now, { ...reading, requests });
     this.#last = { now, requests: reading.requests };

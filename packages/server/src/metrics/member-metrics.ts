@@ -3,7 +3,7 @@
 import type { Probe, ZabNode } from '@corral/core';
 import type { Metrics } from './registry.ts';
 
-/** The core counts in plain fields, which are copied here on each scrape. */
+/** Copies the Zab node's counters into the metrics registry. Called on each scrape. */
 export function copyMemberCounters({ known: { stats } }: ZabNode, metrics: Metrics): void {
   metrics.counter('looking_count').value = stats.elections;
   metrics.counter('proposal_count').value = stats.proposals;

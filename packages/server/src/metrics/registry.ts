@@ -132,7 +132,7 @@ export class Summary {
   }
 }
 
-/** Keys beyond this share the key `other`, so that clients cannot make a server keep a counter per path. */
+/** Maximum keys per metric. Further keys count as `other`, so that clients cannot force a counter per path. */
 const keysPerSetMax = 1000;
 const overflowKey = 'other';
 

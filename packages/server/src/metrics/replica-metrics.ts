@@ -34,7 +34,7 @@ export function requestProbe(metrics: Metrics): Probe {
   };
 }
 
-/** Reads are recorded in bulk, after the step that served them. */
+/** Returns a function that records the latency metrics of `count` reads at once, after they were served. */
 export function readRecorder(metrics: Metrics): (ms: number, count: number) => void {
   const [latency, wait] = [metrics.advanced('readlatency'), metrics.advanced('read_commitproc_time_ms')];
   return (ms, count) => {
@@ -43,7 +43,7 @@ export function readRecorder(metrics: Metrics): (ms: number, count: number) => v
   };
 }
 
-/** The core counts in plain fields, which are copied here on each scrape. */
+/** Copies the replica's request counters into the metrics registry. Called on each scrape. */
 export function copyRequestCounters(stats: ReplicaStats, metrics: Metrics): void {
   metrics.counter('connection_request_count').value = stats.connectionRequests;
   metrics.counter('connection_revalidate_count').value = stats.revalidations;

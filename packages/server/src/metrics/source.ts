@@ -17,7 +17,7 @@ export interface QuotaUsage {
 export interface MetricsSource {
   readonly metrics: Metrics;
   readonly security: { daysLeft(): number | undefined };
-  /** The current values, including hot changes. */
+  /** The current settings, including changes made at runtime. */
   readonly config: Config;
   /** Text after `Zookeeper version: `. Tools parse its first number, so it is a compatible release of ZooKeeper. */
   readonly version: string;

@@ -27,7 +27,7 @@ const quotaValues: Readonly<Record<GaugeSetName, (quota: QuotaUsage) => number>>
 
 const whole = (name: string, value: number): MonitorEntry => ({ name, value, average: false });
 
-/** Apache prints these with a decimal point always. */
+/** Gauges that Apache ZooKeeper always prints with a decimal point. */
 const decimalGauges: ReadonlySet<string> = new Set(['avg_latency', 'connection_drop_probability']);
 
 /** All values, gauges first, in the order of the table. */

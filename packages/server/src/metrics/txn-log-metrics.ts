@@ -39,7 +39,7 @@ export class TxnLogMetrics {
     metrics.summary('write_commit_proc_req_queued').record(this.#host.engine.outstandingCount);
   }
 
-  /** Called when the batch is durable. */
+  /** Called when a batch of transactions is durable in the log. `ms` is the time that the append took. */
   appended(ms: number): void {
     const metrics = this.#metrics;
     metrics.advanced('sync_processor_queue_flush_time_ms').record(Math.round(ms));

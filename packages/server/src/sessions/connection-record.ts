@@ -11,7 +11,7 @@ const identitiesMax = 4;
 const nameMax = 128;
 
 export class ConnectionRecord {
-  /** Undefined once the connection has ended: its buffers must not outlive it. */
+  /** The live connection; cleared when it ends, so that this record does not keep its buffers in memory. */
   connection: Connection | undefined;
   readonly address: string;
   readonly from: number;
@@ -19,7 +19,7 @@ export class ConnectionRecord {
   #closedBy: Visit['closedBy'] = null;
   #requests = 0;
   #heartbeats = 0;
-  /** Initialized to a number, because V8 boxes every fraction stored in a field that was once undefined. */
+  /** Time of the client's last message. Starts at 0, because V8 boxes fractions in a field that was once undefined. */
   #lastHeardAt = 0;
   #clientSilenceMs = 0;
   #clientSilenceEndedAt = 0;
@@ -27,7 +27,7 @@ export class ConnectionRecord {
   #queueWaitMs = 0;
   #unansweredMs = 0;
   #names: string[] = [];
-  /** Cache key of `#names`. A connection replaces its identity list instead of mutating it. */
+  /** The identity list from which `#names` was computed. A connection replaces its list instead of mutating it. */
   #named: readonly Identity[] | undefined;
   readonly #outages: Outages;
   readonly #digest: ReplicaOptions['digest'];
@@ -85,12 +85,12 @@ export class ConnectionRecord {
     const shown = identities.filter(({ scheme }) => scheme !== 'ip').slice(0, identitiesMax);
     return (this.#names = shown.map((identity) => {
       const { scheme, id } = shownIdentity(identity, this.#digest);
-      // Copied, because a slice would keep the whole of a long name alive.
+      // Copy the truncated identity, because a string slice would keep the whole original in memory.
       return Buffer.from(`${scheme}:${id}`.slice(0, nameMax)).toString();
     }));
   }
 
-  /** `wallOf` converts a time to milliseconds since 1970. */
+  /** Summarizes the connection for the API. `wallOf` converts a monotonic time to milliseconds since 1970. */
   report(now: number, wallOf: (time: number) => number): Visit {
     this.#measure(now);
     return {
@@ -123,7 +123,7 @@ export class ConnectionRecord {
     this.answered(this.#unansweredMs);
   }
 
-  /** Attributes event loop stalls to the server, not to the client. */
+  /** Measures how long the client has been silent, excluding the time that this server's event loop was stalled. */
   #measureSilence(until: number): void {
     const stalledMs = this.#outages.stalledMs(this.#lastHeardAt, until);
     this.answered(stalledMs);

@@ -15,10 +15,10 @@ export const endedMax = 10_000;
 const recentMax = 8;
 const none = [] as const;
 
-/** `startedAt` and `end.at` are milliseconds since 1970; the other times are on the monotonic clock. */
+/** The history of one session. `startedAt` and `end.at` are ms since 1970; the other times are monotonic. */
 export interface SessionRecord {
   readonly id: SessionId;
-  /** The serial number in `live`, or in `ended` once `end` is set. */
+  /** This record's serial number in the list of live sessions or, once `end` is set, of ended sessions. */
   serial: number;
   timeoutMs: number;
   isLocal: boolean;
@@ -26,7 +26,7 @@ export interface SessionRecord {
   visits: readonly ConnectionRecord[];
   visitCount: number;
   moves: readonly { readonly at: number; readonly to: number }[];
-  /** Set between this server's proposal to expire the session and its end. */
+  /** Details of a pending expiry: set from when this server proposes to expire the session until the session ends. */
   expiry: Pick<SessionEnd, 'at' | 'silenceMs' | 'lastServer'> | undefined;
   end: SessionEnd | undefined;
   /** `ephemerals` and `outages` are set only when the session ends. */
@@ -36,7 +36,7 @@ export interface SessionRecord {
 }
 
 export interface HistoryParts {
-  /** 0 for a standalone server. */
+  /** This server's id; 0 for a standalone server. */
   readonly server: number;
   readonly engine: () => Engine;
   readonly moment: () => Moment;
@@ -52,7 +52,7 @@ export class SessionHistory implements SessionProbe {
   /** When recording began, in milliseconds since 1970. */
   readonly since: number;
   readonly #byId = new Map<SessionId, SessionRecord>();
-  /** Indexed on every request. Connection ids are reused, so the array stays dense. */
+  /** Records by connection id, looked up on every request. Ids are reused, so the array stays dense. */
   readonly #byConnection: (ConnectionRecord | undefined)[] = [];
   /** Replica states whose sessions `reconcile` has imported. Later changes to them arrive as transactions. */
   readonly #reconciled = new WeakSet<object>();
@@ -169,7 +169,7 @@ export class SessionHistory implements SessionProbe {
     const { zab } = engine;
     const isOfThisLeader = zab?.isServing === true && epochOf(zxid) === zab.known.epochs.current;
     const leader = zab === undefined ? 0 : isOfThisLeader ? (zab.leaderSid ?? null) : null;
-    // Compare the times: an expiry that this server proposed in an earlier epoch may never have committed.
+    // Match this server's expiry proposal by its time: one proposed in an earlier epoch may never have committed.
     const isOwn = how === 'expired' && record.expiry !== undefined && Math.abs(record.expiry.at - wall) < 100;
     const own = isOwn ? { ...record.expiry, decidedBy: this.parts.server } : {};
     this.#end(record, how, { at: wall, zxid: formatZxid(zxid), decidedBy: leader, ...own });
@@ -181,7 +181,7 @@ export class SessionHistory implements SessionProbe {
       this.#end(record, how, { ...record.expiry, decidedBy: this.parts.server });
   }
 
-  /** The record of a live session. One that has ended can come back with a restored snapshot. */
+  /** Finds or creates the record of a live session. A snapshot restore can revive a session that had ended. */
   #open(id: SessionId, timeoutMs: number): SessionRecord {
     let record = this.#byId.get(id);
     if (record?.end !== undefined) this.ended.remove(record.serial);

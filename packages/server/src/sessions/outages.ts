@@ -61,7 +61,7 @@ export class Outages {
     return found.sort((a, b) => a.from - b.from);
   }
 
-  /** Every query calls this first, because after a stall the sockets may be read before the timer fires. */
+  /** Records an event loop stall if the timer is overdue. Queries call it first: they may run before the late timer. */
   #detectStall(now: number): void {
     if (now - this.#beatDue < beatMs) return;
     this.#add({ kind: 'stall', from: this.#beatDue, to: now });

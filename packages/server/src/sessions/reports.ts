@@ -9,13 +9,13 @@ import type { Pace, Steps } from '../util/scans.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { SessionHistory, SessionRecord } from './history.ts';
 
-/** Records scanned between pauses, and the cost of each in `Pace` units. */
+/** Session records scanned at a time, and the work units that each adds to the scan's time slice. */
 export const scannedAtOnce = 200;
 const unitsPerRecord = 25;
 const endMsMax = 10_000;
 const endPollMs = 10;
 
-/** Why a session was not ended. */
+/** Messages for refusing an operator's request to end a session. */
 export const endRefusals = {
   unknown: 'there is no such live session',
   noLeader: 'this server has no leader, so it cannot end a session; ask another member',
@@ -43,7 +43,7 @@ export class SessionReports {
     const records = state === 'ended' ? this.#history.ended : this.#history.live;
     const before = Number(cursor ?? Infinity);
     let total = records.size;
-    // Capture serial and summary together, because the serial changes if the session ends during a pause.
+    // Capture each session's serial and summary together: the serial changes if the session ends while the scan yields.
     const found: { readonly serial: number; readonly summary: SessionSummary }[] = [];
     const take = (record: SessionRecord): void =>
       void found.push({ serial: record.serial, summary: this.#summary(record) });
@@ -95,7 +95,7 @@ export class SessionReports {
     };
   }
 
-  /** Ends a session, wherever its client is, and resolves when this server has applied that. */
+  /** Ends a session, whichever server its client uses. Resolves once this server has applied the close. */
   async end(id: SessionId): Promise<SessionSummary | keyof typeof endRefusals> {
     const record = this.#history.find(id);
     if (record === undefined || record.end !== undefined) return 'unknown';

@@ -18,7 +18,7 @@ export class SerialList<T> {
     return this.#lastSerial;
   }
 
-  /** The item must be in the list. */
+  /** Removes the item with this serial number, which must be in the list. */
   remove(serial: number): void {
     const items = this.#items;
     items[this.#indexOf(serial)] = undefined;

@@ -43,7 +43,7 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
     (acl.every(({ id }) => id.scheme !== 'digest') || permissions.allows(acl, perms.admin, own));
   const passesAcls =
     seesWhole(closedAcl) || (tree.acls.added <= listsMax && tree.acls.entries().every(([, acl]) => seesWhole(acl)));
-  // A caller that manages the access rules could grant itself everything anyway.
+  // Access rules hide nothing from a caller that manages them: it could grant itself everything anyway.
   if (passesAcls && isAdmitted(view, own) && access.mayRead(own, accessPath)) return undefined;
   return 'a backup would show nodes or password hashes that this caller may not read; log in as the super user';
 }
@@ -52,12 +52,12 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
 export function isAdministrator(view: EngineView, own: readonly Identity[], isLocal: boolean): boolean {
   const { permissions, tree, access, state } = view;
   const acl = tree.acl(0);
-  // Admin commands can read or replace the whole tree, including the access rules.
+  // With access rules on, the caller must be able to read them: admin commands can read or replace the whole tree.
   const { isEnabled } = state.access;
   if (isEnabled && !access.mayRead(own, accessPath)) return false;
   const isNamedByRules = isEnabled && !access.mayRead([], accessPath);
-  // Any digest login succeeds, so a permission granted to world counts only for local callers or those named by the
-  // rules.
+  // Any digest login succeeds, so permissions of world:anyone count only if the caller is local or named by an access
+  // rule.
   return Object.values(perms).every(
     (perm) => permissions.names(acl, perm, own) || ((isLocal || isNamedByRules) && permissions.allows(acl, perm, own)),
   );

@@ -12,12 +12,15 @@ import type { LogReader, Span } from '../storage/log-reader.ts';
 import type { EngineHost } from '../host/host.ts';
 import { dataDirs } from '../storage/restore.ts';
 
-/** A page ends with the record that reaches this size. */
+/** Size limit of one page of log records. The record that reaches the limit is still included. */
 const pageBytes = 4 << 20;
 
 type Facts = Pick<ServerStatus, 'config' | 'mode' | 'lastZxid'>;
 
-/** Undefined if the server is out of sync or its files changed. Without `after`, returns only the current position. */
+/**
+ * Reads committed transactions from zxid `after` on; without `after`, returns only the current position. Undefined if
+ * the server is out of sync with a quorum, or its log files changed during the read.
+ */
 export async function readCommittedLog(
   host: EngineHost,
   facts: Facts,
@@ -38,7 +41,7 @@ export async function readCommittedLog(
   const logs = await reader.files();
   const snapshots = snapshotsIn(await readdir(snapDir)).map(({ zxid }) => zxid);
   const found = await pageOf(reader, { after, upTo: position.lastZxid });
-  // A concurrent purge may have left a gap in the page.
+  // List the log files again: a concurrent purge may have left a gap in the transactions just read.
   const left = new Set((await reader.files()).map(({ name }) => name));
   if (!isInSync() || host.engine.inspect().tree !== tree || logs.some(({ name }) => !left.has(name))) return undefined;
   const zxids = found.map(({ zxid }) => zxid);
@@ -53,14 +56,14 @@ export async function readCommittedLog(
   return { ...position, reach, bytes: Buffer.concat([logFileHeader(), ...records]) };
 }
 
-/** The records from the zxid `after` on, that one included, as far as they can be read. */
+/** Reads one page of log records, starting at zxid `after` inclusive and stopping at any unreadable record. */
 async function pageOf(reader: LogReader, { after, upTo }: Span): Promise<LogRecord[]> {
   const page: LogRecord[] = [];
   let bytes = 0;
   try {
     for await (const slice of reader.slices({ after: after - 1, upTo }, 'oldest')) {
       for (const record of recordsOf(slice)) {
-        // Apache repeats a zxid for an error that changes nothing.
+        // Skip records out of range, and repeated zxids: Apache reuses a zxid for an error that changes nothing.
         if (record.zxid <= (page.at(-1)?.zxid ?? after - 1) || record.zxid > upTo) continue;
         page.push(record);
         if (record.zxid > after) bytes += record.payloadEnd;
@@ -83,7 +86,7 @@ interface Found extends Span {
 /** Checks that the records continue from zxid `after`, and counts those before the first gap. */
 export function checkContinuity({ after, upTo, zxids, snapshots, oldestLog = Infinity }: Found) {
   const isLogged = zxids[0] === after;
-  // Zxids cannot reveal a missing tail of an epoch. A snapshot between two records suggests one.
+  // Zxids cannot show that the last records of an epoch are missing; a snapshot between two records suggests it.
   const follows = (zxid: number, before: number): boolean =>
     zxid === before + 1 ||
     (counterOf(zxid as Zxid) === 1 &&

@@ -11,7 +11,7 @@ import { valueText } from '../config/format-value.ts';
 import type { Setting } from '../config/setting.ts';
 import type { ServerStatus } from './server-status.ts';
 
-/** Keys and values in Apache's order. */
+/** The keys and values that `envi` reports, in Apache ZooKeeper's order. */
 export function environment(facts: Pick<ServerStatus, 'version'>): [string, string][] {
   const heap = getHeapStatistics();
   const megabytes = (bytes: number): string => `${Math.floor(bytes / 1048576)}MB`;
@@ -37,7 +37,7 @@ export function environment(facts: Pick<ServerStatus, 'version'>): [string, stri
   ];
 }
 
-/** A container may run under a user id that has neither a name nor a home. */
+/** Looks up a detail of the OS user, with a fallback: a container's user id may have no name or home directory. */
 function ofUser(fact: () => string, otherwise: string): string {
   try {
     return fact();

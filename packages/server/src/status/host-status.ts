@@ -102,7 +102,7 @@ export class HostStatus implements ServerStatus {
     return this.#host.engine.inspect();
   }
 
-  /** Undefined for a standalone server. */
+  /** The Zab state machine; undefined for a standalone server. */
   get #zab(): Engine['zab'] {
     return this.#host.engine.zab;
   }
@@ -274,7 +274,7 @@ export class HostStatus implements ServerStatus {
     for (const [session, nodes] of tree.ephemeralOwners()) yield [session, this.#pathsOf(nodes)];
   }
 
-  /** The tree may change during the walk: a deleted node is no longer in the set. */
+  /** Yields the paths of a live set of nodes. A node deleted during the iteration leaves the set and is skipped. */
   *#pathsOf(nodes: Iterable<number>): Generator<string> {
     for (const node of nodes) yield this.#view.tree.path(node);
   }

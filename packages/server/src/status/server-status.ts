@@ -11,7 +11,7 @@ import type { MetricsSource } from '../metrics/source.ts';
 
 /** One client connection. Times are milliseconds, clock times milliseconds since 1970. */
 export interface ConnectionStatus {
-  /** `127.0.0.1:53852` or `[::1]:53852`. */
+  /** The client's address and port, such as `127.0.0.1:53852` or `[::1]:53852`. */
   readonly address: string;
   readonly secure: boolean;
   /** Java NIO interest set: 1 when reading, 5 when also waiting to write, 0 when throttled. */
@@ -19,16 +19,16 @@ export interface ConnectionStatus {
   readonly outstanding: number;
   readonly received: number;
   readonly sent: number;
-  /** 0n before there is a session. */
+  /** The connection's session id; 0n until a session is established. */
   readonly sessionId: bigint;
-  /** Four-letter abbreviation such as EXIS; NA before the first request. */
+  /** The client's last operation as a four-letter abbreviation, such as EXIS; NA before the first request. */
   readonly lastOperation: string;
   readonly establishedAt: number;
   readonly sessionTimeoutMs: number;
-  /** -1 before the first request. */
+  /** The xid of the client's last request; -1 before the first. */
   readonly lastCxid: number;
   readonly lastZxid: number;
-  /** On the monotonic clock. */
+  /** When the last response was sent on this connection, on the monotonic clock. */
   readonly lastResponseAt: number;
   readonly lastLatency: number;
   readonly minLatency: number;
@@ -83,7 +83,7 @@ export interface EnsembleStatus {
   readonly state: 'looking' | 'leading' | 'following' | 'observing';
   /** As in ZooKeeper's zabstate command. */
   readonly phase: 'election' | 'discovery' | 'synchronization' | 'broadcast';
-  /** Undefined unless this server is serving. */
+  /** The leader's server id; undefined unless this server is serving. */
   readonly leader: number | undefined;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
@@ -132,7 +132,7 @@ export interface CommittedLog {
 
 export interface Credential {
   readonly scheme: string;
-  /** Empty for schemes such as ip that look at the connection. */
+  /** The credential as addAuth takes it. Empty for schemes such as ip, whose identity comes from the connection. */
   readonly credential: string;
   /** Address of the caller, without port. */
   readonly address: string;
@@ -154,10 +154,10 @@ export interface ServerStatus extends MetricsSource {
 
   /** Wall-clock time. */
   now(): number;
-  /** `reason` is empty while serving. */
+  /** Reports if the server is serving clients and, if not, why. `reason` is empty while serving. */
   serving(): { readonly serving: boolean; readonly reason: string };
   lastZxid(): number;
-  /** Undefined for a standalone server. */
+  /** This member's view of the ensemble; undefined for a standalone server. */
   ensemble(): EnsembleStatus | undefined;
   /** Transfers leadership after in-flight requests finish. Rejects if this server is not the leader. */
   handOver(): Promise<void>;
@@ -170,7 +170,7 @@ export interface ServerStatus extends MetricsSource {
   watchesByPath(): Iterable<readonly [string, Iterable<bigint>]>;
   watchesBySession(): Iterable<readonly [bigint, Iterable<string>]>;
   digests(): readonly TreeDigest[];
-  /** Bytes of all files in the two directories. */
+  /** Total size in bytes of the files in dataDir and in dataLogDir. */
   directoryBytes(): { readonly dataDir: number; readonly dataLogDir: number };
   /** fsyncs that took longer than the warning threshold. */
   slowFsyncs(): number;
@@ -192,7 +192,7 @@ export interface ServerStatus extends MetricsSource {
   readonly guesses: LoginThrottle;
   hasAccessRules(): boolean;
   takeSnapshot(): Promise<TakenSnapshot>;
-  /** Undefined if the server is not in sync with a quorum, or its files changed during the read. */
+  /** Reads committed transactions. Undefined if out of sync with a quorum, or if the files changed during the read. */
   decidedLog(after: number | undefined): Promise<CommittedLog | undefined>;
   /** Replaces the tree with a snapshot. */
   restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }>;

@@ -25,10 +25,10 @@ export interface CollectorParts {
   readonly dropped: Counter;
 }
 
-/** Times are milliseconds. */
+/** Limits and timeouts for exporting spans to the OTLP collector. Times are milliseconds. */
 export const collectorLimits = {
   queuedSpans: 16_384,
-  /** Small, because encoding a batch blocks the event loop. */
+  /** Spans per export request. Kept small, because encoding a batch blocks the event loop. */
   batchSpans: 256,
   interval: 1000,
   intervalMax: 30_000,
@@ -48,7 +48,7 @@ interface Response {
   readonly body: Buffer;
 }
 
-/** Retry-After holds seconds or a date. Anything else asks for no delay. */
+/** Converts a Retry-After header (seconds or a date) to a delay in ms. Any other value means no delay. */
 const delayMsOf = (header: string): number =>
   /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now() || 0;
 

@@ -18,7 +18,7 @@ const supported =
   /^OTEL_(SDK_DISABLED|SERVICE_NAME|RESOURCE_ATTRIBUTES|TRACES_(EXPORTER|SAMPLER(_ARG)?)|EXPORTER_OTLP_(TRACES_)?(ENDPOINT|HEADERS|PROTOCOL))$/;
 
 class Variables {
-  /** An empty variable counts as unset. */
+  /** Environment variables by name. An empty variable counts as unset. */
   readonly values: ReadonlyMap<string, string>;
   readonly warn: Warn;
 
@@ -47,7 +47,7 @@ class Variables {
   }
 }
 
-/** Undefined when tracing is off. */
+/** Reads the trace export options from the settings and OTEL_* variables. Undefined when tracing is off. */
 export function traceExportOf(settings: LiveSettings, env: Environment, warn: Warn): TraceExport | undefined {
   const { otelEndpoint, otelHeaders, otelServiceName, otelSampleRate } = settings.config;
   const variables = new Variables(env, warn);
@@ -64,7 +64,7 @@ export function traceExportOf(settings: LiveSettings, env: Environment, warn: Wa
   const pairs = 'name=value pairs separated by commas, with percent-encoded values';
   const resource = variables.parsed('OTEL_RESOURCE_ATTRIBUTES', pairs, parseAttributes);
   const standardName = variables.values.get('OTEL_SERVICE_NAME') ?? resource?.['service.name'] ?? otelServiceName;
-  // Credentials for one collector must not reach another.
+  // Send the headers from OTEL_* variables only to the collector that they were set for: they may hold credentials.
   const isSameCollector = standardUrl === url || !variables.values.has(variables.option('ENDPOINT'));
   const headers = isSameCollector ? variables.parsed(variables.option('HEADERS'), pairs, parseHeaders) : undefined;
   return {

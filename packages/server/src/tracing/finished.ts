@@ -16,7 +16,7 @@ export interface Finished {
   readonly path: string | undefined;
   /** Error code, 0 for success. */
   readonly code: number;
-  /** Undefined for a read. */
+  /** The transaction header of a write; undefined for a read. */
   readonly header: AppliedWrite['header'] | undefined;
   /** The parent span sent by the client. */
   readonly context: SpanIds | undefined;
@@ -37,7 +37,7 @@ export interface Replication {
   /** When the leader sent the proposal, or when a learner received it. */
   readonly proposedAt: number | undefined;
   readonly append: Append | undefined;
-  /** ACK times: of every voter on the leader, and only its own on a follower. */
+  /** When each server acknowledged the proposal. The leader records every voter; a follower only itself. */
   readonly accepted: readonly { readonly sid: number; readonly now: number }[];
   readonly decidedAt: number | undefined;
 }

@@ -14,7 +14,7 @@ type ReadableSpan = Parameters<typeof ProtobufTraceSerializer.serializeRequest>[
 
 const instrumentationScope = { name: '@corral/server', version: corralVersion };
 
-/** `service`: the attributes that all spans of this server share. */
+/** Creates the OTLP span encoder. `service` holds the attributes that all spans of this server share. */
 export function otlpCodec(service: Attributes): Codec {
   const resource = resourceFromAttributes(service);
   return {

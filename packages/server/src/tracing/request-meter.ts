@@ -1,5 +1,5 @@
-// Measures the latency of every request. During a step of the core it only records notes; a single clock read after the
-// step then times all of them.
+// Measures the latency of every request. While the engine processes one input (a step), each request is only recorded
+// as a `Note`; a single clock read after the step then times all of them.
 
 import { performance } from 'node:perf_hooks';
 import type { AnsweredRead, AppliedWrite, Caller, Probe } from '@corral/core';
@@ -27,8 +27,9 @@ interface Tracing {
 }
 
 /**
- * One request of the current step, or `count` identical reads. This is a class because V8 deprecates a literal's hidden
- * class at the first fractional `waited`, and migrating each note costs an eighth of a write.
+ * The timing of one request of the current engine step, or of `count` identical reads. This is a class because V8
+ * deprecates a literal's hidden class at the first fractional `waited`, and migrating each note costs an eighth of a
+ * write.
  */
 class Note {
   readonly opcode: number;
@@ -65,11 +66,11 @@ const pathLengthMax = 256;
 export class RequestMeter {
   readonly #parts: MeterParts;
   #notes: Note[] = [];
-  /** Consecutive identical reads share this note, to keep pipelined reads cheap. */
+  /** The timing record of the last read. Consecutive identical reads share it, to keep pipelined reads cheap. */
   #lastRead: Note | undefined;
   /** The request that is running, if it is traced. */
   #sample: Sample | undefined;
-  /** False once a transaction of this step was not slow: the following ones are newer, so they need no check. */
+  /** False once a transaction of this engine step was below the slow threshold: later ones are newer, so not slow. */
   #mayBeSlow = true;
 
   constructor(parts: MeterParts) {
@@ -170,7 +171,7 @@ export class RequestMeter {
     }
   }
 
-  /** Separate from `stepped`, where the closure would cause an allocation for every note. */
+  /** Reports a slow or traced request. Not inlined in `stepped`, where its closure would be allocated per request. */
   #report(note: Note, isSlow: boolean, stepAt: number, now: number): void {
     const { slowLog, tracing } = this.#parts;
     if (isSlow && note.caller !== undefined) slowLog.report(note.count, now, () => finished(note, stepAt, now));
@@ -192,7 +193,7 @@ function finished(note: Note, stepAt: number, repliedAt: number): Finished {
     opcode,
     client: caller && { address: caller.address, session: caller.session?.id },
     xid,
-    // A copy, because a slice would keep the whole string alive.
+    // Copy the truncated path, because a string slice would keep the whole path in memory.
     path: path === undefined ? note.path : Buffer.from(path.slice(0, pathLengthMax)).toString(),
     code: failure?.kind === 'error' ? failure.code : note.code,
     header: write?.header,

@@ -7,7 +7,7 @@ import type { Finished, Reason, Replication } from './finished.ts';
 import { childOf, newSpanId, newTraceId, sharedIds } from './span.ts';
 import type { Attributes, Span } from './span.ts';
 
-/** A read concerns one server, so it joins the client's trace if there is one. */
+/** The spans of a read. Only one server is involved, so they join the client's trace if there is one. */
 export function readSpans(request: Finished, reason: Reason): Span[] {
   const { context, receivedAt, beganAt, endedAt, repliedAt } = request;
   const ids = { traceId: context?.traceId ?? newTraceId(), spanId: newSpanId() };

@@ -19,10 +19,10 @@ function phaseOf(zab: ZabNode): Phase {
 
 export class RoleSpans {
   #phase: Phase = 'resting';
-  /** The phases of the current attempt, with their start times. */
+  /** The Zab phases of the current attempt to join a quorum, with their start times. */
   #begun: { readonly phase: Phase; readonly at: number }[] = [];
 
-  /** Returns the spans of an attempt if the step that began at `now` has ended one. */
+  /** Call after each engine input. If it ended an attempt to join a quorum, returns the spans of that attempt. */
   stepped(zab: ZabNode, now: number): Span[] | undefined {
     const phase = phaseOf(zab);
     if (phase === this.#phase) return undefined;
@@ -47,7 +47,7 @@ export class RoleSpans {
 
 function established({ known, state, role, leaderSid = -1 }: ZabNode): Omit<Span, 'start' | 'end'> {
   const { current: epoch, historyId = 0 } = known.epochs;
-  // The history id separates ensembles that share a collector.
+  // Derive the trace id from the data's history id too, so that ensembles sharing a collector get distinct traces.
   const root = sharedIds('epoch', Math.abs(historyId), epoch, leaderSid);
   const attributes = {
     'zookeeper.epoch': epoch,

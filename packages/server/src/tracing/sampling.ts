@@ -24,9 +24,9 @@ export class PerSecond {
 }
 
 export interface SamplingOptions {
-  /** Share of all requests, from 0 to 1. */
+  /** Fraction of all requests to trace, from 0 to 1. */
   readonly rate: number;
-  /** Maximum traces per second for each reason. Reads and writes count separately, except slow ones. */
+  /** Maximum traces per second for each sampling reason. Reads and writes count separately, except slow ones. */
   readonly perSecond: number;
   /** If true, a client can have a request traced by sending a trace context. */
   readonly trustsClients: boolean;
@@ -43,7 +43,7 @@ export class Sampler {
   /** Reads to skip before the next sampled one. */
   #gap = 0;
   readonly #options: SamplingOptions;
-  /** Separate limits, so that a client that asks for every trace cannot crowd out the sample or the slow requests. */
+  /** One rate limit per sampling reason, so that client-requested traces cannot crowd out sampled or slow requests. */
   readonly #reads: Record<'rate' | 'client', PerSecond>;
   readonly #writes: Record<'rate' | 'client', PerSecond>;
   readonly #slow: PerSecond;
@@ -68,7 +68,7 @@ export class Sampler {
     this.#drawGap();
   }
 
-  /** Draws the gap from a geometric distribution, which avoids one random number per read. */
+  /** Draws how many reads to skip before the next sample. A geometric draw avoids one random number per read. */
   #drawGap(): void {
     this.#gap = this.#rate === 0 ? Infinity : Math.floor(Math.log1p(-Math.random()) / Math.log1p(-this.#rate));
   }
@@ -114,7 +114,7 @@ export class Sampler {
     this.#contexts.set(caller, kept);
   }
 
-  /** The context of a request that has finished. Older contexts are dropped: their requests were refused. */
+  /** Removes and returns a finished request's trace context. Older ones are dropped: their requests were refused. */
   takeContext(caller: Caller | undefined, xid: number): SpanIds | undefined {
     const kept = xid >= traceContext.firstXid && caller !== undefined ? this.#contexts.get(caller) : undefined;
     while (kept !== undefined && kept.length > 0 && (xid - kept[0].xid + markedXids) % markedXids < markedXids / 2) {

@@ -6,11 +6,11 @@ import type { Logger } from '../logging/logger.ts';
 import type { Finished, Replication, ReplicationHistory } from './finished.ts';
 import { PerSecond } from './sampling.ts';
 
-/** One stall makes thousands of requests slow, all for the same reason. */
+/** Rate limit of the slow-request log: one stall makes thousands of requests slow, all for the same reason. */
 const linesPerSecond = 5;
 
 export class SlowLog {
-  /** 0 turns the log off. May be changed at any time. */
+  /** Latency at which a request counts as slow; 0 turns the log off. May be changed at any time. */
   thresholdMs: number;
   readonly #logger: Pick<Logger, 'warn'>;
   readonly #history: ReplicationHistory;

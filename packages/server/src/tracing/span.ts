@@ -5,7 +5,7 @@ import type { SpanIds } from '@corral/protocol';
 
 export type Attributes = Readonly<Record<string, string | number>>;
 
-/** Times are milliseconds on the monotonic clock of this process. */
+/** A trace span. Its times are milliseconds on the monotonic clock of this process. */
 export interface Span extends SpanIds {
   readonly name: string;
   readonly parentId: string | undefined;

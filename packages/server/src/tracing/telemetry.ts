@@ -37,7 +37,7 @@ export class Telemetry {
   #collector: Collector | undefined;
   #windowTimer: NodeJS.Timeout | undefined;
 
-  /** `zab` is not called before the first step. */
+  /** The `zab` getter is not called until the engine has processed an input, so the engine need not exist yet. */
   constructor(
     settings: LiveSettings,
     metrics: Metrics,
@@ -96,7 +96,7 @@ export class Telemetry {
       exported: this.#metrics.counter('spans_exported_count'),
       dropped: this.#metrics.counter('spans_dropped_count'),
     });
-    this.#logger.info({ endpoint: url, sampleRate }, 'traces are sent to a collector');
+    this.#logger.info({ endpoint: url, sampleRate }, 'tracing is on: traces are sent to a collector');
   }
 
   /** Called after the core has processed an input. `stepAt` is the time at which it began. */

@@ -36,7 +36,7 @@ export function blockListOf(texts: readonly string[]): BlockList {
   return list;
 }
 
-/** Also matches IPv4-mapped IPv6 addresses. */
+/** True if the list covers the IP address, which may be an IPv4-mapped IPv6 address. */
 export function contains(list: BlockList, address: string): boolean {
   const plain = address.replace(/%.*$/, '');
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(plain)?.[1];

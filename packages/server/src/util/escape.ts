@@ -5,7 +5,7 @@ const unsafeButNewline = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u2028\u2029]/
 
 const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** Prevents a client from forging a log line or moving the cursor of a terminal. */
+/** Escapes control characters, so that a client cannot forge a log line or move the cursor of a terminal. */
 export const escapeControls = (text: string): string => text.replace(unsafe, escaped);
 
 /** Like `escapeControls`, but keeps newlines, for stack traces. */

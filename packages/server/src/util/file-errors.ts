@@ -1,6 +1,6 @@
 // Explains a failed operation on a file or directory in one sentence, with advice.
 
-/** Undefined for an unexpected error code. */
+/** Explains a file system error to the operator; undefined for an unexpected error code. */
 export function explainFileError({
   code,
   path,

@@ -33,15 +33,15 @@ export class Pace {
   }
 }
 
-/** Runs one slice; true when the scan is over. */
+/** Runs a scan for one time slice; returns true when the scan has finished. */
 type Scan = () => boolean;
 
 export class Scans {
   readonly #pace = new Pace();
-  /** The first `runningMax` run round-robin; the rest wait. */
+  /** Unfinished scans. The first `runningMax` run round-robin; the rest wait. */
   readonly #scans: Scan[] = [];
 
-  /** Resolves to the result of the work. Rejects when it throws, when the signal is aborted, or when too many wait. */
+  /** Runs `work` in time slices. Rejects if it throws, if `signal` aborts, or if too many scans are already waiting. */
   run<T>(work: (pace: Pace) => Steps<T>, signal?: AbortSignal): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#scans.length >= scanLimits.waitingMax)

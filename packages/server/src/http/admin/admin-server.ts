@@ -42,14 +42,14 @@ export interface AdminOptions {
   readonly https?: Pick<HttpsOptions, 'tls' | 'failed'> | undefined;
   /** Called for every command that needs an identity. */
   readonly audit?: ((event: AuditEvent) => void) | undefined;
-  /** Adds routes, such as the console, under the same checks. */
+  /** Adds routes, such as the console's. The AdminServer's Host and Origin checks apply to them too. */
   readonly extend?: (app: FastifyInstance) => void | Promise<void>;
   /** Responds to a request whose URL cannot be decoded. */
   readonly badAddress?: (reply: FastifyReply) => void;
 }
 
 export interface AdminServer {
-  /** Includes the actual bound port. */
+  /** The URL that the HTTP server listens on, with the port that was actually bound. */
   readonly url: string;
   close(): Promise<void>;
 }
@@ -92,7 +92,7 @@ export async function startAdminServer(
     handshakes.abortAll();
     done();
   });
-  // For the name localhost, the library would open a second server on the other address, without TLS.
+  // Bind one resolved address: given `localhost`, Fastify would listen on both IPv4 and IPv6, with TLS on only one.
   return listen(app, (await addressesToBind(adminAddress))[0] ?? adminAddress, adminPort, 'https');
 }
 

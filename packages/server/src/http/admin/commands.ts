@@ -23,11 +23,11 @@ export interface Command<Name extends CommandName = CommandName> {
   /** The command's description in the generated documentation. */
   readonly meaning: string;
   readonly aliases: readonly string[];
-  /** Also available while the server is not serving. */
+  /** If true, the command also works while the server is not serving clients. */
   readonly always?: boolean;
   /** `changes` requires POST and an identity. `showsClients` requires an identity from remote callers. */
   readonly guard?: 'changes' | 'showsClients';
-  /** A change that also works with GET, as in Apache. A local caller then needs no identity. */
+  /** Lets a state-changing command work with GET too, as in Apache. A local caller then needs no identity. */
   readonly allowsGet?: true;
   /** Returns the fields that precede `command` and `error` in the response. A returned `error` is printed first. */
   readonly run: (
@@ -230,7 +230,7 @@ function configuration(facts: ServerStatus): Answer<'configuration'> & { secure_
   const { config } = facts;
   return {
     client_port: config.clientPort ?? -1,
-    // Not in Apache. The CLI uses it to distinguish servers on the same host.
+    // secure_client_port is a Corral addition. The CLI uses it to distinguish servers on the same host.
     ...(config.secureClientPort !== undefined && { secure_client_port: config.secureClientPort }),
     data_dir: versionDirectory(config.dataDir),
     data_log_dir: versionDirectory(config.dataLogDir),

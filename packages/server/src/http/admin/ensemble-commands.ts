@@ -103,7 +103,7 @@ export function zabState(facts: ServerStatus): Answer<'zabstate'> {
   };
 }
 
-/** Fields that Apache does not have. */
+/** Epoch fields that Corral adds to Apache ZooKeeper's response. */
 const epochFields = ({ acceptedEpoch, currentEpoch, leader: leads }: EnsembleStatus) => ({
   accepted_epoch: acceptedEpoch,
   current_epoch: currentEpoch,
@@ -115,7 +115,8 @@ export function decision(facts: ServerStatus, query: Readonly<Record<string, str
   const text = query['zxid'] ?? '';
   if (!/^0x[0-9a-f]{1,16}$/i.test(text)) return { error: 'zxid: expected a hexadecimal number such as 0x100000002' };
   const ensemble = facts.ensemble();
-  if (ensemble === undefined) return { error: 'a standalone server commits without a quorum' };
+  if (ensemble === undefined)
+    return { error: 'a standalone server commits without a quorum, so it records no ACK times' };
   const found = ensemble.decision(Number(text));
   if (found === undefined) return { error: `this server has no record of ${text}; try the leader of that epoch` };
   const { proposed, accepted, decided } = found;

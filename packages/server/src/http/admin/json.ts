@@ -59,7 +59,7 @@ type Mapped<Value> = string extends keyof Value ? LongMap | ReadonlyMap<string, 
 
 export const renderJson = (value: Json): string => [...jsonPieces(value)].join('');
 
-/** Serializes incrementally. */
+/** Serializes a value to JSON piece by piece, so that a large response can be streamed. */
 export function* jsonPieces(value: Json, indent = ''): Generator<string> {
   if (isArray(value)) yield* listPieces(value, indent);
   else if (value instanceof LongMap) yield* value.pieces(indent);

@@ -19,7 +19,7 @@ export const readinessPaths = ['/readyz', '/health'];
 const methods = ['GET', 'HEAD', 'POST'];
 const publicCommands = new Set(commands.flatMap(({ name, aliases, guard }) => (guard ? [] : [name, ...aliases])));
 
-/** Without `hosts`, every host name is accepted. */
+/** Installs the method, Host and Origin checks on `app`. Without `hosts`, every host name is accepted. */
 export function checkRequests(
   app: FastifyInstance,
   hosts: KnownHosts | undefined,
@@ -50,7 +50,7 @@ function methodRefusal({ method, is404 }: FastifyRequest): Refusal | undefined {
   if (!is404 || method === 'OPTIONS' || methods.includes(method)) return undefined;
   return method === 'TRACE'
     ? new Refusal(403, 'TRACE is not allowed')
-    : new Refusal(405, 'Only GET, HEAD, POST and OPTIONS');
+    : new Refusal(405, 'Only GET, HEAD, POST and OPTIONS are allowed');
 }
 
 /**

@@ -83,7 +83,7 @@ export async function runPrivileged(
   onError: (error: unknown) => void,
 ): Promise<Outcome> {
   const verdict = identify(facts, call);
-  // A caller who may read every node could copy the tree without this command.
+  // Allow `snapshot` for a caller who may read every node, since it could copy the tree as a client anyway.
   const isReader = verdict === 'reader' && call.name === 'snapshot';
   if (verdict !== 'granted' && !isReader) return refusals[verdict];
   const row = privileged.find((candidate) => candidate.name === call.name);

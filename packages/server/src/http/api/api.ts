@@ -48,7 +48,8 @@ export class Api {
   get adminOptions(): Pick<AdminOptions, 'extend' | 'badAddress'> {
     return {
       extend: (app) => this.#mount(app),
-      badAddress: (reply) => void sendProblem(reply, problemOf('BadRequest', 'the address is malformed or too long')),
+      badAddress: (reply) =>
+        void sendProblem(reply, problemOf('BadRequest', 'the request URL is malformed or too long')),
     };
   }
 
@@ -69,7 +70,7 @@ export class Api {
           handler: (request, reply) => this.#serve(name, request, reply),
         });
       }
-      // As a hook, this runs before the HTTP library validates the body.
+      // Handle unknown API routes in an onRequest hook, which runs before Fastify validates the body.
       scope.all('/api/*', { onRequest: serveUnrouted }, serveUnrouted);
     });
   }
@@ -79,7 +80,7 @@ export class Api {
     return this.#callers.credentials.oneTimeToken();
   }
 
-  /** Closes the sessions, so that they need not expire. */
+  /** Closes the HTTP API's ZooKeeper sessions, instead of leaving them to expire. */
   close(): void {
     clearInterval(this.#sampling);
     this.#sessions.close();
@@ -119,7 +120,7 @@ export class Api {
       else if (typeof route.response === 'string') reply.type(route.response).send(answer);
       else sendJson(reply, answer);
     } finally {
-      // Znode writes are audited by the pipeline.
+      // Audit only administrative routes here: the request pipeline already audits znode writes.
       if (route.needs === 'administer') this.#audit(route, call.caller, code, detail);
     }
     return reply;
@@ -181,6 +182,7 @@ function serveUnrouted(request: FastifyRequest, reply: FastifyReply): void {
     'OPTIONS',
   ].join(', ');
   reply.header('allow', allowed);
-  if (request.method !== 'OPTIONS') throw new ProblemError('MethodNotAllowed', `this route takes ${allowed}`);
+  if (request.method !== 'OPTIONS')
+    throw new ProblemError('MethodNotAllowed', `method not allowed: this route takes ${allowed}`);
   reply.send();
 }

@@ -26,14 +26,16 @@ export const mayBeFromPage = (headers: IncomingHttpHeaders): boolean =>
   headers['accept-language'] !== undefined ||
   !/^(gzip|identity)$/.test(headers['accept-encoding'] ?? 'identity');
 
-/** Without `hosts`, or with `allowsAnyHost`, every Host is accepted. */
+/**
+ * Returns a Refusal for a cross-site request. The Host header is not checked without `hosts` or with `allowsAnyHost`.
+ */
 export function crossSiteRefusal(
   request: FastifyRequest,
   hosts: KnownHosts | undefined,
   allowsAnyHost: boolean,
 ): Refusal | undefined {
   const { host, 'sec-fetch-site': site } = request.headers;
-  // After DNS rebinding, a page still sends the name of its own site.
+  // Refuse an unknown Host header: after DNS rebinding, the attacker's page still sends its own host name.
   if (!allowsAnyHost && host !== undefined && hosts?.includes(host) === false)
     return new Refusal(403, 'Unknown host: add this host name to admin.allowedHosts');
   if (hasForeignOrigin(request.headers, hosts) || (site === 'cross-site' && !isLinkToConsole(request)))
@@ -42,7 +44,7 @@ export function crossSiteRefusal(
 }
 
 function hasForeignOrigin(headers: IncomingHttpHeaders, hosts: KnownHosts | undefined): boolean {
-  // A proxy may rewrite Host or drop its port. The browser knows the real origin, and no page can set this header.
+  // Trust Sec-Fetch-Site, which no page can set, before comparing Origin with Host, which a proxy may rewrite.
   if (headers.origin === undefined || headers['sec-fetch-site'] === 'same-origin') return false;
   const origin = headers.origin.replace(/^https?:\/\//, '');
   const isForwarded = origin === lastEntryOf(headers['x-forwarded-host']) && hosts?.includes(origin) === true;

@@ -27,7 +27,7 @@ export class KnownHosts {
     );
   }
 
-  /** `header`: the Host of a request, with or without a port. */
+  /** True if a request's Host header, with or without a port, is one that the admin server accepts. */
   includes(header: string): boolean {
     const name = hostNameOf(header);
     if (name === 'localhost' || isLoopbackAddress(name)) return true;

@@ -1,4 +1,4 @@
-// In-memory cores with a session history, on a clock that the test controls.
+// Test fixture: in-memory servers that record a session history, on a clock that the test controls.
 
 import type { SessionView } from '@corral/api';
 import type { Engine, InputBody, Moment, ReplicaOptions } from '@corral/core';
@@ -51,7 +51,7 @@ export function recordedCluster(options: Partial<ReplicaOptions> = {}) {
   cluster.start();
   const leader = cluster.elect();
   const [one, other] = [...cluster.nodes.values()].filter((node) => node !== leader);
-  /** The views of the given members; by default of all. */
+  /** The record of session `id` on each of the members `sids` (by default, all). */
   const views = (id: SessionId, ...sids: number[]): SessionView[] =>
     (sids.length > 0 ? sids : [...reports.keys()]).map((sid) => reports.get(sid)!.view(id));
   return { cluster, leader, one, other, reports, views };

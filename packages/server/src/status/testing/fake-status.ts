@@ -39,7 +39,7 @@ const unimplemented = (): never => {
   throw new Error('not implemented by the fake status');
 };
 
-/** `argv` as for `corral server`; `changes` replaces single facts. */
+/** Builds a fake ServerStatus from `corral server` arguments (`argv`). `changes` overrides individual fields. */
 export function fakeStatus(argv: readonly string[] = [], changes: Partial<ServerStatus> = {}): FakeStatus {
   const { config, sources, initialText } = loadConfig({ argv, env: {}, cwd: '/srv', readFile: () => undefined });
   const calls: string[] = [];

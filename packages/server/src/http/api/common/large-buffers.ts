@@ -6,7 +6,9 @@ const largeBytes = 32_768;
 /** The cost of parsing, validating or converting one JSON value, in bytes copied. */
 export const bytesPerValue = 128;
 
-/** Waits two turns, because the first immediate after a socket event runs before other sockets are read. */
+/**
+ * Lets other sockets be served. Waits twice, as the first setImmediate after a socket event runs before their reads.
+ */
 const pause = (): Promise<void> => turn().then(() => turn());
 
 export const pauseIfLarge = (bytes: number): Promise<void> | undefined => (bytes > largeBytes ? pause() : undefined);

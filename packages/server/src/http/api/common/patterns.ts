@@ -6,14 +6,14 @@ import { baseName } from '@corral/protocol';
 import { RE2JS } from 're2js';
 
 export const patternLimits = {
-  /** Longer paths are not matched. */
+  /** Maximum length of a path that patterns are matched against. */
   pathLengthMax: 1024,
   instructionsMax: 300,
-  /** Limit on instructions times characters, about 3 ms. A match cannot be paused. */
+  /** Limit on RE2 instructions times path length for one match (about 3 ms), because a match cannot be paused. */
   stepsMax: 80_000,
-  /** Lower limit for the DFA, whose steps are nearly free once cached but cost five times as much before. */
+  /** Work limit for RE2's DFA, stricter than `stepsMax`: a DFA step costs five times as much until it is cached. */
   dfaStepsMax: 12_000,
-  /** A wide character class compiles to one instruction, but can take milliseconds to compile. */
+  /** Limit on character classes with a wide range: each is one RE2 instruction, but can take ms to compile. */
   wideClassesMax: 4,
 } as const;
 
@@ -31,7 +31,10 @@ const wildcards = new Map([
   ['?', '[^/]'],
 ]);
 
-/** `*` and `?` stay within a name, `**` crosses names; `/a/**` includes `/a`. Without a slash, a glob is for names. */
+/**
+ * Compiles a path glob. `*` and `?` match within one path element, `**` across elements; `/a/**` includes `/a`. A glob
+ * without a slash is matched against the node's name.
+ */
 export function globOf(glob: string): Pattern {
   const pieces = glob.split(/(\/\*\*$|\*\*\/|\*\*|\*|\?)/);
   const compiled = RE2JS.compile(pieces.map((piece) => wildcards.get(piece) ?? RE2JS.quote(piece)).join(''));
@@ -68,7 +71,7 @@ export function regexOf(source: string): Pattern {
   }
   if (size > 4 * patternLimits.instructionsMax) throw refusal(tooLarge);
   if (wideClassesIn(source) > patternLimits.wideClassesMax)
-    throw refusal(`at most ${patternLimits.wideClassesMax} classes with \\p and, with (?i), ranges beyond ASCII`);
+    throw refusal(`at most ${patternLimits.wideClassesMax} classes may use \\p or a case-insensitive non-ASCII range`);
   let compiled: RE2JS;
   try {
     compiled = RE2JS.compile(source);

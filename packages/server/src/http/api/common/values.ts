@@ -43,7 +43,7 @@ export function contentJson(
   return { data: bytes.toString(encoding), encoding, masked };
 }
 
-/** Throws ProblemError where Node would silently drop or replace characters. */
+/** Decodes a request's `data` to bytes. Throws ProblemError where Node would silently drop or replace characters. */
 export function bytesOf({ data, encoding }: { data: string | null; encoding: Encoding }): Uint8Array | null {
   if (data === null) return null;
   const bytes = Buffer.from(data, encoding);
@@ -65,7 +65,7 @@ export function partsOfCursor<T extends readonly (string | number)[]>(cursor: st
       typeof like[i] === 'string' ? typeof part === 'string' : Number.isSafeInteger(part) && (part as number) >= 0;
     if (parts.length === like.length && parts.every(fits)) return parts as unknown as T;
   } catch {
-    // Refused below, like any other cursor that this server did not make.
+    // An undecodable cursor falls through to the BadRequest below.
   }
   throw new ProblemError('BadRequest', 'query.cursor: expected `next` of an earlier response to the same query');
 }

@@ -46,7 +46,7 @@ export interface Call extends ApiParts {
 
 type Answer<N extends RouteName> = Routes[N]['response'] extends string ? Readable : RouteOutput<N>;
 
-/** Throws ProblemError to answer with a problem. */
+/** The handler of one API route. It throws ProblemError to send an error response. */
 export type Handler<N extends RouteName> = (request: RouteRequest<N>, call: Call) => Answer<N> | Promise<Answer<N>>;
 
 export type Handlers = { readonly [N in RouteName]: Handler<N> };

@@ -9,8 +9,8 @@ export type Polled<N extends TopicName> = EventData<N> | undefined | 'lost';
 
 export interface Feed<N extends TopicName> {
   /**
-   * The events with `after < zxid <= upTo`. It is called up to four times a second, also when the two are equal. The
-   * first `after` is the id from which the reader resumes, if it does.
+   * Returns the events with `after < zxid <= upTo`. Called up to four times a second, even if `after` equals `upTo`. If
+   * the client is resuming a stream, the first `after` is the last event id that it received.
    */
   poll(after: number, upTo: number): Polled<N> | Promise<Polled<N>>;
   /** True if the last poll had to skip events. The stream then polls less often. */

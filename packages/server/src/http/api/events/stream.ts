@@ -87,7 +87,7 @@ export class EventStream {
     await turn();
   }
 
-  /** False when the stream has to end. */
+  /** Runs one polling round of the event stream. Returns false if the stream must end. */
   async #step(): Promise<boolean> {
     const can = this.#call.caller.can();
     if (!can.read || !this.#feeds.every(({ name }) => can[topics[name].needs])) return false;

@@ -44,7 +44,7 @@ class Watch {
     return Math.max(this.#registration.zxid, changes.droppedUpTo);
   }
 
-  /** Idempotent. Must be called again after a reconnect, because watches belong to the connection. */
+  /** Sets the watch unless it is already set. Call again after a reconnect: watches belong to the connection. */
   async register(): Promise<void> {
     if (this.completeAfter < Infinity) return;
     this.#registering ??= this.#session

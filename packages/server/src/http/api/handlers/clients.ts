@@ -48,7 +48,7 @@ export const clientHandlers = (callers: Callers) =>
     },
   }) satisfies Partial<Handlers>;
 
-/** Clients can create arbitrary identities, so those beyond this limit are counted together. */
+/** Maximum identities counted individually. Clients can invent any number, so the rest are counted together. */
 const identitiesMax = 100_000;
 
 function* identities(paging: Paging, call: Call, pace: Pace): Steps<RouteOutput<'GET /access/identities'>> {

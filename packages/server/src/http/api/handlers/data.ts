@@ -68,7 +68,7 @@ function written(
 
 async function readNode({ session, host, isMasked }: Call, path: string, encoding?: Encoding): Promise<Node> {
   const { data, stat } = (await session.call('getData', { path, watch: false })).response;
-  // The client protocol does not report whether a node is a container or has a TTL.
+  // Read the tree directly: the client protocol does not report whether a node is a container or has a TTL.
   const { tree } = host.engine.inspect();
   const node = tree.find(path);
   const kind = node >= 0 ? tree.kind(node) : stat.ephemeralOwner === 0n ? 'persistent' : 'ephemeral';
@@ -79,7 +79,7 @@ async function readNode({ session, host, isMasked }: Call, path: string, encodin
   return { path, ...content, stat: statJson(stat), kind, ...ttl };
 }
 
-/** Reads the tree in slices, because getACL would encode tens of thousands of entries in one step. */
+/** Reads an ACL from the tree in time slices: getACL would encode tens of thousands of entries without yielding. */
 async function readAcl(call: Call, path: string): Promise<NodeAcl> {
   // Call exists for session ordering and throttling. Ignore NoAuth: ADMIN suffices for reading an ACL, but not for
   // exists.
@@ -149,7 +149,7 @@ async function multi(call: Call, operations: readonly Operation[]): Promise<Rout
   const { response, zxid } = await call.session.send(opcodes.multi, write, { weight });
   const results = operations.map(({ op, path }, index) => {
     const result = resultOf(response, parts[index].row);
-    // The operations before the one that failed have the code 0.
+    // In a failed multi, the operations before the failing one have code 0, so the first error is the cause.
     if (result.code !== errorCodes.Ok) throw problemOfCode(result.code, path, index);
     return { op, path: result.path ?? path, ...(result.stat && { stat: statJson(result.stat) }) };
   });

@@ -75,7 +75,7 @@ function plan({ joining, leaving }: RouteRequest<'POST /reconfig/preview'>['body
 async function reconfigure(change: RouteRequest<'POST /reconfig'>['body'], call: Call): Promise<{ version: string }> {
   const planned = plan(change, call);
   try {
-    // Also refuses 0xffffffffffffffff, which the leader would take for "any version".
+    // The version check also rejects 0xffffffffffffffff, which the leader would treat as "any version".
     if (Number(change.version) !== planned.before.version) throw new ProblemError('BadVersion');
     if (planned.changesNothing) return { version: formatZxid(planned.before.version) };
     const { response } = await call.session.call('reconfig', {

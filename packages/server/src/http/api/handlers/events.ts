@@ -52,14 +52,14 @@ function whyNoRoom({ account, isAdministrator }: Holder, open: readonly Holder[]
 function subscriptionsOf(list: string): Subscription[] {
   const bad = (why: string): ProblemError => new ProblemError('BadRequest', `query.topics: ${why}`);
   const texts = [...new Set(list.split(','))];
-  if (texts.length > topicsMax) throw bad(`at most ${topicsMax} topics`);
+  if (texts.length > topicsMax) throw bad(`at most ${topicsMax} topics are allowed per stream`);
   return texts.map((text) => {
     const [, name, written] = /^([^:]*)(?::(.*))?$/s.exec(text)!;
     if (!Object.hasOwn(topics, name)) throw bad(`expected some of ${Object.keys(topics).join(', ')}`);
     const topic: Topic = topics[name as TopicName];
     const takesPath = topic.takesPath ?? false;
     if (takesPath !== 'optional' && takesPath !== (written !== undefined))
-      throw bad(takesPath ? `write ${name}:/a/path` : `${name} takes no path`);
+      throw bad(takesPath ? `write ${name}:/a/path` : `the topic ${name} takes no path`);
     const path = (written ?? (takesPath ? '/' : '')).replace(/%2C|%25/gi, decodeURIComponent);
     const problem = takesPath ? pathProblem(path) : undefined;
     if (problem !== undefined) throw bad(`${name}: ${problem}`);

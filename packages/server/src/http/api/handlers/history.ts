@@ -23,7 +23,8 @@ export function historyHandlers() {
     },
     'GET /decisions/{zxid}': ({ params }, { facts }) => {
       const ensemble = facts.ensemble();
-      if (ensemble === undefined) throw new ProblemError('NotFound', 'a standalone server commits without a quorum');
+      if (ensemble === undefined)
+        throw new ProblemError('NotFound', 'a standalone server commits without a quorum, so it records no ACK times');
       const found = ensemble.decision(Number(params.zxid));
       if (found === undefined)
         throw new ProblemError('NotFound', 'this server has no record of the zxid; try the leader of that epoch');
@@ -35,7 +36,8 @@ export function historyHandlers() {
     }),
     'GET /storage/verify': ({ query }, call) => {
       // Verify one file at a time, to leave disk bandwidth for the transaction log.
-      if (verifying !== undefined) throw new ProblemError('TooManyRequests', 'another file is being verified');
+      if (verifying !== undefined)
+        throw new ProblemError('TooManyRequests', 'another file is being verified; try again later');
       const result = verifyFile(query.name, call).finally(() => (verifying = undefined));
       verifying = result;
       return result;

@@ -34,7 +34,10 @@ function matches(tags: NonNullable<Preconditions['ifMatch']>, stat: Stat, field:
   );
 }
 
-/** Sets the ETag of a read, and status 304 if the caller has that state. Throws BadVersion, with `extras`, if If-Match fails. */
+/**
+ * Sets the ETag of a read, and status 304 if it matches If-None-Match. Throws BadVersion, with `extras`, if If-Match
+ * fails.
+ */
 export function checkRead(
   call: Call,
   { ifMatch = '*', ifNoneMatch = [] }: Preconditions,
@@ -76,11 +79,11 @@ export async function createIf<T>(
 /** The version and czxid that the leader checks atomically with a write. An Apache leader checks only the version. */
 interface Expected {
   readonly version: number;
-  /** Present if the preconditions held for this server's copy of the node. */
+  /** The czxid that the node must have. Set only if the preconditions held for this server's copy of the node. */
   readonly czxid?: number;
 }
 
-/** Runs a write under its preconditions. */
+/** Runs a write subject to the request's If-Match and If-None-Match headers. */
 export async function writeIf<T>(
   call: Call,
   conditions: Preconditions,
@@ -95,7 +98,7 @@ export async function writeIf<T>(
     } catch (error) {
       const isConflict = hasCode(error, 'BadVersion');
       if (!isConflict || expected.czxid === undefined || attempt === attemptsMax) throw error;
-      // Another write came first. A list of tags, or If-None-Match, may hold for the new state too.
+      // A concurrent write changed the node. Re-evaluate the preconditions: they may hold for its new state too.
       expected = await expectedOf(call, conditions, path, field);
       if (expected.czxid === undefined) throw error;
     }
@@ -103,8 +106,8 @@ export async function writeIf<T>(
 }
 
 /**
- * If a precondition fails, the version is one that the node cannot have: the pipeline then reports NoAuth or NoNode
- * before BadVersion, and audits the attempt.
+ * Converts HTTP preconditions to a write's expected version. If one fails, returns a version that the node cannot have:
+ * the pipeline then reports NoAuth or NoNode before BadVersion, and audits the attempt.
  */
 async function expectedOf(
   call: Call,
@@ -117,7 +120,7 @@ async function expectedOf(
     const version = ifMatch.length === 1 ? versionIn(ifMatch[0]) : undefined;
     if (version !== undefined) return { version };
   }
-  // A follower may lag behind the server that issued the tag.
+  // Sync first: this server may lag behind the one that issued the ETag.
   await call.session.call('sync', { path: '/' });
   // Read the tree directly, because exists needs READ permission.
   const reader = new TreeReader(call);

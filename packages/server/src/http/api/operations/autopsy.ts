@@ -33,7 +33,7 @@ export async function autopsyOf(id: string, call: Call): Promise<Autopsy> {
 async function fetchView(server: number, id: string, { facts, caller }: Call): Promise<SessionView | Unheard> {
   const url = memberUrlOf(facts.config.consoleMembers, server);
   if (url === undefined) return { server, url: null, reason: 'console.members does not name its address' };
-  // Use console.token only for administrators: being a local caller here must not grant access to other members.
+  // Use console.token only for administrators: being local to this server must not grant access to other members.
   if (url.startsWith('https:') && facts.config.consoleToken !== undefined && !caller.isAdministrator())
     return { server, url, reason: 'this server queries other members only for an administrator; log in as one' };
   const signal = AbortSignal.timeout(timeoutMs);

@@ -28,7 +28,7 @@ export class Ranking<T> {
     this.#after = cursor === undefined ? undefined : partsOfCursor<SortKey>(cursor, [0, '']);
   }
 
-  /** `rank` is a whole number, not negative. */
+  /** Considers `item` for the page, ordered by `rank` (a non-negative integer) and then by `key`. */
   offer(rank: number, key: string, item: T): void {
     const sortKey = [rank, key] as const;
     this.#total++;

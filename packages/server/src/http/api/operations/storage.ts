@@ -54,7 +54,7 @@ function unlessGone(error: unknown): undefined {
   return undefined;
 }
 
-/** Only a name from the listing is opened, so a caller cannot name any other file. */
+/** Verifies a snapshot or log file. `name` must be in the data directory listing, so no other file can be opened. */
 export async function verifyFile(name: string, call: Call): Promise<RouteOutput<'GET /storage/verify'>> {
   const { snapDir, logDir, snapshots, logs } = await filesOf(call);
   const isSnapshot = snapshots.some((file) => file.name === name);
@@ -66,7 +66,7 @@ export async function verifyFile(name: string, call: Call): Promise<RouteOutput<
         )
       : isLog && checkLog(logDir, name, name === logs.at(-1)?.name, call);
     const content = checking && (await checking.catch(unlessGone));
-    if (!content) throw new ProblemError('NotFound', 'there is no such file; GET /storage lists them');
+    if (!content) throw new ProblemError('NotFound', 'there is no such snapshot or log file; GET /storage lists them');
     return { name, sound: true, detail: `${content}, checksums valid` };
   } catch (error) {
     if (error instanceof DamagedLog) return { name, sound: false, detail: error.message };
@@ -79,7 +79,7 @@ export async function verifyFile(name: string, call: Call): Promise<RouteOutput<
 async function checkLog(dir: string, name: string, isNewest: boolean, call: Call): Promise<string> {
   const upTo = call.host.engine.inspect().tree.lastZxid;
   let [count, end, last] = [0, logHeaderBytes, 0];
-  // Use a new reader, because the shared one caches record offsets.
+  // Verify with a new LogReader, because the one that other API requests share caches record offsets.
   for await (const slice of new LogReader(dir).slicesOf(name, { after: -1, upTo }, 'oldest')) {
     call.signal.throwIfAborted();
     count += recordsOf(slice).length;

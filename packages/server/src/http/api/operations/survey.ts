@@ -13,7 +13,7 @@ type Parts = Pick<ApiParts, 'facts' | 'host'>;
 
 /** A server that does not respond within this time counts as down. */
 export const askMsMax = 1000;
-/** Cache lifetime, so that many open tabs do not multiply the queries. */
+/** How long the members' status is cached, so that many open console tabs do not multiply the queries. */
 const freshMs = 1000;
 
 const addressText = ({ host, port }: HostPort): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
@@ -78,7 +78,7 @@ function ownFacts({ facts, host }: Parts): ServerFacts {
   };
 }
 
-/** Falls back to the quorum connection, because a firewall or TLS may block `srvr` to a healthy member. */
+/** A member's status according to Zab, as a fallback: a firewall or TLS may block `srvr` to a healthy member. */
 function fromZab({ sid }: Member, { facts }: Parts): ServerFacts | undefined {
   const { leader, learners }: EnsembleStatus = facts.ensemble()!;
   const unknown = { kind: 'serving', clients: null, latencyMs: null, version: null } as const;

@@ -64,7 +64,7 @@ export function* openNodes(reader: TreeReader, paging: Paging, pace: Pace): Step
   for (let top = 0; top < indexEnd; top++) {
     const size = sizes.get(top);
     if (pace.isDue(size === 0 ? 1 : 30 + tree.pathLength(top))) yield;
-    // The index may belong to another node by now, which the caller may not see.
+    // Skip a subtree root deleted during the scan: its index may now belong to a node that the caller may not see.
     if (size === 0 || !tree.isLive(top) || tree.czxid(top) > lastZxid) continue;
     const path = shownPath(tree.path(top));
     ranking.offer(size, path, { path, perms: permText(permsAt(top)), below: size - 1 });

@@ -7,7 +7,7 @@ import { JuteReader, ProtocolError, errorCodes, errorTxnType, opcodes, records }
 import type { Acl } from '@corral/protocol';
 import type { Pace, Steps } from '../../../util/scans.ts';
 
-/** Longer ACLs are truncated. This is safe, because entries only grant permissions. */
+/** Maximum ACL entries decoded from a transaction. Dropping the rest is safe: entries only grant permissions. */
 export const aclEntriesMax = 1000;
 
 /** The header fields between the session id and the time. */
@@ -36,7 +36,7 @@ export interface Outline {
   parts(): Iterable<RawPart>;
 }
 
-/** Reads only the header. Throws ProtocolError for a type that this version does not know. */
+/** Decodes only the transaction header of a log record. Throws ProtocolError for an unknown transaction type. */
 export function outlineOf({ zxid, bytes, start, payloadEnd }: LogRecord): Outline {
   const from = new JuteReader(bytes, start, payloadEnd);
   const clientId = from.long();
@@ -59,8 +59,8 @@ function* partsIn(type: number, from: JuteReader): Generator<RawPart> {
       yield { type: partType, body: readerAt(from, from.at - length, from.at) };
     }
   } else if (type === opcodes.closeSession) {
-    // Apache may omit the path list, leaving only the digest. Only a one-path list can have the same length as a
-    // digest.
+    // Apache ZooKeeper may omit closeSession's list of deleted paths, leaving only the transaction digest. Only a list
+    // of one path can be as long as a digest.
     const { remaining } = from;
     const count = remaining === 0 ? 0 : from.int();
     for (let left = remaining === digestBytes && count !== 1 ? 0 : count; left > 0; left--) {
@@ -77,7 +77,7 @@ export function* outcomeOf(txn: Outline, pace: Pace): Steps<{ count: number; err
   let count = 0;
   let hasFailed = false;
   for (const { type, body } of txn.parts()) {
-    // Apache turns the parts before the failure into errors, too, and may leave their bodies in place.
+    // In a failed multi, Apache marks the operations before the failure as errors too, and may keep their bodies.
     const error = type === errorTxnType && body.remaining === 4 ? body.int() : 0;
     if (error !== 0) return { count: 0, error };
     hasFailed ||= type === errorTxnType;
@@ -96,7 +96,7 @@ export function partOf({ type, body }: RawPart, path: string): Part {
   if (kind === 'setData') return { kind, path, data: body.view(), version: body.int() };
   if (kind === 'create') return { kind, path, data: body.view(), acl: aclIn(body) };
   if (kind === 'delete' || kind === 'setAcl' || kind === 'check') return { kind, path };
-  throw new ProtocolError(`unknown type ${type} in a multi`);
+  throw new ProtocolError(`unknown operation type ${type} in a multi`);
 }
 
 const aclIn = (from: JuteReader): Acl[] =>

@@ -38,7 +38,7 @@ const logsOf = ({ host, facts }: Pick<Call, 'host' | 'facts'>): LogReader =>
   readerOf(host.engine.inspect().tree, dataDirs(facts.config).logDir);
 
 export async function txnsPage({ from, ...query }: Query, call: Call): Promise<RouteOutput<'GET /txns'>> {
-  // A member that has just started has replayed its whole log, including proposals that may never commit.
+  // Refuse unless serving: a member that just started has replayed proposals that may never commit.
   const { serving, reason } = call.facts.serving();
   if (!serving) throw new ProblemError('Unavailable', reason);
   const { lastZxid } = call.host.engine.inspect().tree;
@@ -68,10 +68,12 @@ export const txnFeed = (path: string, call: Call): Feed<'txn'> => ({
   },
 });
 
-/** After a zxid with counter 0, the next transaction may be in any later epoch. */
+/**
+ * The highest zxid that the first transaction after `after` can have. After counter 0, it may be in any later epoch.
+ */
 const firstAfter = (after: number, upTo: number): number => (counterOf(after as Zxid) === 0 ? upTo : after + 1);
 
-/** `next`: the zxid at which to go on, if the search has stopped before the end of its span. */
+/** Searches the log for transactions. If it stops before the end of the range, `next` is the zxid to resume at. */
 async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next: number | undefined }> {
   const { after, upTo, order, limit } = search;
   const visibility = new Visibility(call.host, call.caller.identities);
@@ -88,7 +90,7 @@ async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next
         const records = recordsOf(slice).filter(({ zxid }) => zxid > after && zxid <= upTo);
         for (const record of order === 'oldest' ? records : records.reverse()) {
           if (isFull()) return record.zxid;
-          // Account for the checksum that was just computed.
+          // Charge the scan's time slice for verifying this record's checksum, and yield if the slice is used up.
           if (pace.isDue(100 + record.payloadEnd)) yield;
           const txn = yield* txnJson(outlineOf(record), search, visibility, call, pace);
           if (txn !== undefined) txns.push(txn);

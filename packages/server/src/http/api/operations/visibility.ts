@@ -11,7 +11,7 @@ import type { EngineHost } from '../../../host/host.ts';
 import type { Written } from './txn-outline.ts';
 
 const parentsKept = 1000;
-/** Longer paths are truncated, and only the part shown is checked against the access rules. */
+/** Longest path shown. A longer one is truncated, and only the part shown is checked against the access rules. */
 const pathLengthMax = 1024;
 
 /** Truncates a path for display: it can be a megabyte long, and a response lists a hundred. */
@@ -51,7 +51,7 @@ export class Visibility {
     if (at < this.#restoredAt) return true;
     const rules = tree.find(accessPath);
     if (rules >= 0) return at < tree.mzxid(rules);
-    // Access rules may have been deleted. That would have advanced their parent's pzxid and dropped their ACL.
+    // Access rules may have existed at zxid `at`: deleting their znode advances its parent's pzxid and drops its ACL.
     return at < Math.min(tree.pzxid(tree.find(parentPath(accessPath))), this.#listsKnownAfter);
   }
 
@@ -73,7 +73,7 @@ export class Visibility {
     const { tree } = this.#view;
     const parent = tree.find(parentPath(path));
     if (parent < 0 || !this.#isListable(parent)) return false;
-    // The parent already existed at that zxid, and its ACL has never changed.
+    // Visible if the parent already existed at zxid `at` and its ACL has never changed.
     if (!isFormer && tree.czxid(parent) < at && tree.aversion(parent) <= 0) return true;
     const node = tree.find(path);
     return node >= 0 && tree.czxid(node) <= at;
@@ -91,7 +91,7 @@ export class Visibility {
     const isPresent = tree.mzxid(node) === at && tree.version(node) === (txn.kind === 'create' ? 0 : txn.version);
     if (isFormer) return isPresent && (txn.kind !== 'create' || this.#allows(txn.acl));
     if (txn.kind === 'create') return tree.czxid(node) === at && this.#allows(txn.acl);
-    // A write that is newer than the node was undone by a restore.
+    // Hide a write that predates this node's creation, or is newer than its mzxid and so was undone by a restore.
     if (tree.czxid(node) >= at || tree.mzxid(node) < at) return false;
     return tree.aversion(node) <= 0 || isPresent;
   }

@@ -36,7 +36,7 @@ export function* watchesPage(view: EngineView, visibility: Visibility, query: Qu
   let current: { readonly path: string; readonly isSeen: boolean; row?: Row } | undefined;
   for (const { path, connection, kinds } of view.watches.all()) {
     if (pace.isDue(20 + (path.length >> 2))) yield;
-    // Registrations of the same path are adjacent.
+    // Watches on the same path are listed consecutively, so a different path starts a new group.
     if (path !== current?.path) {
       if (pathsLeft-- === 0) break;
       offer(current?.row);

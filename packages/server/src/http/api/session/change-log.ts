@@ -11,7 +11,7 @@ export interface Change {
 }
 
 export class ChangeLog {
-  /** Oldest first. Of equal changes, only the last is kept. */
+  /** The retained watch events, oldest first. Of duplicate events, only the last is kept. */
   readonly #changes = new Map<string, Change>();
   #characters = 0;
   /** Changes up to this zxid may have been dropped. */

@@ -34,7 +34,7 @@ export class LocalConnection implements Link {
   readonly #host: EngineHost;
   readonly #release: () => void;
   readonly #onEvent: WatchListener;
-  /** Replies come in the order of requests. */
+  /** Requests that await a reply, oldest first: replies arrive in request order. */
   readonly #waiting: Waiting[] = [];
   readonly #unsent: Uint8Array[] = [];
   #isPaused = false;
@@ -93,7 +93,7 @@ export class LocalConnection implements Link {
   flush(): void {
     const { out } = this;
     const all = new JuteReader(out.bytes, 0, out.length);
-    // A buffer that has grown is not used again, so the replies in it need no copy.
+    // An output buffer that has grown large is discarded, not reused, so the replies in it need not be copied.
     const isGrown = out.bytes.length > 64 * outputBytes;
     while (this.isOpen && all.remaining > 0) {
       const end = all.int() + all.at;

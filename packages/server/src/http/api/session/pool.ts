@@ -18,7 +18,7 @@ export class SessionPool {
     this.#parts = parts;
   }
 
-  /** Throws ProblemError when the server stops, or when every session is busy. */
+  /** Returns the caller's pooled session. Throws ProblemError if the server is stopping or all sessions are busy. */
   of({ address, identities, isSecure }: ClientOrigin): Session {
     if (this.#isClosed) throw new ProblemError('Unavailable', 'the server is stopping');
     const key = JSON.stringify([address, isSecure, identities]);

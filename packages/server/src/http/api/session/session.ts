@@ -22,7 +22,7 @@ export const sessionLimits = {
 
 const retryMs = 50;
 const heartbeatMs = 5000;
-/** Enough for the fields of a usual request besides its path and data. */
+/** Bytes allowed for a typical request's fields other than its path and data. */
 const otherFieldsBytes = 200;
 const noSession = { sessionId: 0n, passwd: new Uint8Array(limits.passwordBytes) as Uint8Array | null };
 
@@ -31,9 +31,9 @@ export interface SessionParts extends ConnectionParts {
 }
 
 interface SendOptions {
-  /** Reported in the error response. */
+  /** The znode path to report if the request fails. */
   readonly path?: string | undefined;
-  /** Additional processing cost, in equivalent bytes. */
+  /** The request's processing cost beyond its length, expressed as a number of bytes of equal cost. */
   readonly weight?: number;
 }
 
@@ -71,7 +71,7 @@ export class Session {
     this.#timer = this.#startHeartbeat(heartbeatMs);
   }
 
-  /** An identity token for the open connection, to which watches belong; undefined while disconnected. */
+  /** An opaque object that identifies the open connection, and so its watches; undefined while disconnected. */
   get connection(): object | undefined {
     return this.#connecting === undefined && this.#connection?.isOpen === true ? this.#connection : undefined;
   }
@@ -86,7 +86,8 @@ export class Session {
     const row = ops[name] as OpRow<unknown, OpResponse<N>>;
     const { path, data } = request as { path?: string; data?: Uint8Array | null };
     const write = (to: JuteWriter): void => {
-      // Reserve first, or the field after the data would double and copy the buffer.
+      // Reserve space for the whole request, or writing the field after the znode data would double and copy the
+      // buffer.
       to.reserve((data?.length ?? 0) + (path?.length ?? 0) + otherFieldsBytes);
       row.request.write(to, request);
       if (czxid !== undefined) writeExpectedCzxid(to, czxid);
@@ -113,7 +114,10 @@ export class Session {
       this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined));
     const connection = (await this.#connecting) ?? this.#connection!;
     if (connection.inFlight >= sessionLimits.inFlightMax)
-      throw new ProblemError('TooManyRequests', `${sessionLimits.inFlightMax} requests of this caller are in flight`);
+      throw new ProblemError(
+        'TooManyRequests',
+        `${sessionLimits.inFlightMax} requests of this caller are in flight, which is the limit`,
+      );
     const response = await this.#request(connection, opcode, write, weight);
     const { zxid, err } = records.replyHeader.read(response);
     if (err !== 0) throw problemOfCode(err, path);
@@ -138,8 +142,7 @@ export class Session {
     const deadline = performance.now() + sessionLimits.leaderWaitMs;
     for (;;) {
       const { serving, reason } = this.#parts.facts.serving();
-      // The old session may have expired, or cannot be validated without a leader. It owns no ephemerals, so replace
-      // it.
+      // Resume the previous session, or else open a new one. Nothing is lost: API sessions own no ephemerals.
       const earlier = serving && this.#known !== noSession ? await this.#handshake(this.#known) : undefined;
       const connection = earlier ?? (serving ? await this.#handshake(noSession) : undefined);
       if (connection !== undefined) return connection;

@@ -64,7 +64,7 @@ function childOf(reader: TreeReader, node: number, include: Query['include']): C
 /** The position of the first child of the page. */
 function startOf({ cursor, offset, from, order }: Query, listing: Listing): number {
   if ([cursor, offset, from].filter((one) => one !== undefined).length > 1)
-    throw new ProblemError('BadRequest', 'query.offset: give either a cursor or an offset or `from`');
+    throw new ProblemError('BadRequest', 'query.offset: give at most one of `cursor`, `offset` and `from`');
   if (from !== undefined && order !== 'name')
     throw new ProblemError('BadRequest', 'query.from: allowed only with order=name');
   if (from !== undefined) return firstPosition(listing, (node) => baseName(listing.tree.path(node)) >= from);

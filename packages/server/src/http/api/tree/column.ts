@@ -9,7 +9,7 @@ export class Column {
   readonly #pages: (Int32Array | Float64Array | undefined)[] = [];
   readonly #Page: Int32ArrayConstructor | Float64ArrayConstructor;
 
-  /** `Page` must be able to represent every stored value. */
+  /** `Page` is the typed array class used for storage. It must be able to represent every stored value. */
   constructor(Page: Int32ArrayConstructor | Float64ArrayConstructor = Int32Array) {
     this.#Page = Page;
   }

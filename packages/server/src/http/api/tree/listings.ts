@@ -66,7 +66,10 @@ export class Listing {
     return this;
   }
 
-  /** Undefined for a long sibling list, whose links could change during a pause. The caller then scans all node indexes. */
+  /**
+   * The parent's children; undefined if too many to list without yielding, in which case the caller scans all node
+   * indexes.
+   */
   #candidates(): number[] | undefined {
     const { tree, parent } = this;
     if (tree.childCount(parent) > listingLimits.siblingsMax) return undefined;
@@ -86,7 +89,7 @@ export class Listing {
     return byAge || tree.comparePaths(a, b, tree.pathLength(this.parent));
   }
 
-  /** A merge sort, which can pause anywhere. */
+  /** Merge-sorts `nodes` from `start` to `end`. Unlike the built-in sort, it can yield to the event loop. */
   *#sort(nodes: Int32Array, spare: Int32Array, start: number, end: number, pace: Pace): Steps<void> {
     if (end - start < 2) return;
     const middle = (start + end) >>> 1;
@@ -123,7 +126,7 @@ interface Kept {
   readonly timer: NodeJS.Timeout;
 }
 
-/** Callers share listings: whoever may read a node may see the names of all its children. */
+/** A cache of sorted child lists, shared by all callers: whoever may read a node may see all its children's names. */
 export class Listings {
   readonly #kept = new Map<string, Kept>();
 

@@ -40,7 +40,7 @@ export class TreeReader {
     return tree.isOpen(node) || permissions.allows(tree.acl(node), mask, this.#identities);
   }
 
-  /** The cost of examining a node and its path, in `Pace` units. */
+  /** The cost of examining a node and its path, in the work units that decide when a scan yields. */
   costOf(node: number): number {
     return 20 + (this.tree.pathLength(node) >> 4) + (this.tree.isOpen(node) ? 0 : this.tree.acl(node).length);
   }
@@ -48,7 +48,7 @@ export class TreeReader {
   /** The index of a node on which the caller has a permission of the mask. Throws ProblemError. */
   open(path: string, mask: number = perms.read): number {
     const node = this.tree.find(path);
-    // The rules come first, so that the answer does not reveal whether a forbidden node exists.
+    // Check the access rules before existence, so that the error does not reveal whether a forbidden node exists.
     if (!this.#view.access.mayRead(this.#identities, path, mask) || (node >= 0 && !this.mayRead(node, mask)))
       throw new ProblemError('NoAuth', undefined, { path });
     if (node < 0) throw new ProblemError('NoNode', undefined, { path });

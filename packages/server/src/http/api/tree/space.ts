@@ -12,7 +12,7 @@ type Usage = Space['total'];
 
 const measures = ['nodes', 'bytes', 'watches'] as const;
 
-/** `watches`: one entry for each watch. Those on nodes that do not exist are not counted. */
+/** Sums nodes, bytes and watches per subtree. `watches` has one entry per watch; those on missing nodes are ignored. */
 export function* space(
   reader: TreeReader,
   watches: Iterable<{ readonly path: string }>,

@@ -35,11 +35,11 @@ class ValueCounter {
   }
 }
 
-/** Undefined when there is no body. Throws ProblemError. */
+/** Reads and parses a JSON request body; undefined if there is none. Throws ProblemError if invalid or too large. */
 export async function readJson(request: IncomingMessage, bytesMax: number): Promise<unknown> {
   const { 'content-length': length = '0', 'transfer-encoding': chunked, 'content-type': type = '' } = request.headers;
   if (length === '0' && chunked === undefined) return undefined;
-  // curl and Java send this type by default. From a browser, it could be a form on another site.
+  // Tolerate the form content type, the default of curl and Java, except from a browser: it could be a cross-site form.
   const isDefaultType = /^(application\/x-www-form-urlencoded *(;|$)|$)/i.test(type) && !isFromBrowser(request.headers);
   if (!isDefaultType && !/^application\/json *(;|$)/i.test(type))
     throw new ProblemError('UnsupportedMediaType', 'send the body with the header Content-Type: application/json');
@@ -51,7 +51,7 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   const text = bytes.toString('utf8', bytes.subarray(0, utf8Bom.length).equals(utf8Bom) ? utf8Bom.length : 0);
   // Reject the key __proto__, which validation would silently drop. Inside a string, its quotes would be escaped.
   if (text.includes('__proto__') && /(?<!\\)"__proto__"\s*:/.test(text))
-    throw new ProblemError('BadRequest', 'the body has the key __proto__');
+    throw new ProblemError('BadRequest', 'the body has the key __proto__, which is not allowed');
   await pauseIfLarge(bytes.length);
   const value = parse(text);
   await pauseIfLarge(bytes.length + values.count * bytesPerValue);
@@ -80,7 +80,7 @@ async function readBytes(
 ): Promise<Buffer> {
   const tooLarge = (limit: string): ProblemError => {
     request.resume(); // drain the body, or a client that is still sending never reads the response
-    return new ProblemError('TooLarge', `the body has more than ${limit}`);
+    return new ProblemError('TooLarge', `the request body has more than ${limit}`);
   };
   if (announced > bytesMax) throw tooLarge(`${bytesMax} bytes`);
   const chunks: Buffer[] = [];
@@ -90,7 +90,7 @@ async function readBytes(
     for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       if (bytes === 0) utf16 = utf16DecoderFor(chunk[0]);
       bytes += chunk.length;
-      // One turn of the event loop can deliver dozens of chunks, or all of them as one.
+      // Process a large body chunk in pieces: one event loop turn can deliver dozens of chunks, or the whole body.
       for (let at = 0; at < chunk.length; at += countedBytes) {
         const raw = chunk.subarray(at, at + countedBytes);
         const piece = utf16 === undefined ? raw : Buffer.from(utf16.decode(raw, { stream: true }));
@@ -104,7 +104,10 @@ async function readBytes(
   } catch (error) {
     request.resume();
     const isMalformed = (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA';
-    throw new ProblemError('BadRequest', isMalformed ? 'the body is not UTF-8 or UTF-16' : 'the body ended too early');
+    throw new ProblemError(
+      'BadRequest',
+      isMalformed ? 'the body is not UTF-8 or UTF-16' : 'the request body ended before it was complete',
+    );
   }
   if (bytes > bytesMax) throw tooLarge(`${bytesMax} bytes`);
   if (values.count > valuesMax) throw tooLarge(`${valuesMax} values`);

@@ -28,7 +28,7 @@ export interface Caller extends Channel {
   /** The identities as they may be shown: without the hashes of passwords. */
   readonly names: readonly Identity[];
   readonly login: Login | undefined;
-  /** Evaluated on each call, so that an open stream notices revoked access. */
+  /** The caller's API capabilities. Evaluated on each call, so that an open event stream notices revoked access. */
   can(): Capabilities;
   /** True for an administrator, even if `console.mode` forbids changes. */
   isAdministrator(): boolean;
@@ -70,7 +70,9 @@ export class Callers {
     this.credentials = new CredentialCheck(parts.facts.config, parts.host);
   }
 
-  /** Throws if the request used an insecure channel, has wrong credentials, or may be forged. */
+  /**
+   * Authenticates the caller. Throws if the request used an insecure channel, has wrong credentials, or may be forged.
+   */
   identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
     const channel = channelOf(request, this.#parts.facts.config);
     const { authorization, 'sec-fetch-site': site } = request.headers;
@@ -119,7 +121,7 @@ export class Callers {
 
   #authenticate(caller: Caller, credentials: Credentials, mayBeForProxy = false): readonly Identity[] {
     const { guesses } = this.#parts.facts;
-    // A proxy may issue a new token for every request, which must not use up the attempts of the login form.
+    // Count failed proxy tokens separately: a proxy may send a new one per request, which must not lock the login form.
     const scheme = mayBeForProxy && credentials.scheme === 'token' ? 'proxy-token' : credentials.scheme;
     if (!guesses.admits(scheme, caller.address)) throw new ProblemError('TooManyRequests', tooManyGuesses);
     const authenticated = this.credentials.authenticate(credentials);

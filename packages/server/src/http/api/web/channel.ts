@@ -41,7 +41,7 @@ export function channelOf(request: FastifyRequest, config: Config): Channel {
     address: !isLocal && isLoopbackAddress(address) ? '' : address,
     isLocal,
     isSecure,
-    // The certificate of a proxy says nothing about its callers.
+    // Ignore the client certificate of a proxied request: it identifies the proxy, not the caller.
     subject: isDirect ? subjectAt(request.socket) : undefined,
   };
 }

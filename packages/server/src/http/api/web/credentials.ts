@@ -43,7 +43,7 @@ export class CredentialCheck {
     return (this.#oneTimeToken = newSecret());
   }
 
-  /** Undefined if the credentials are wrong. Any digest password yields an identity. */
+  /** Returns the identities that the credentials prove, or undefined. Any digest password yields an identity. */
   authenticate(credentials: Credentials): readonly Identity[] | undefined {
     if (credentials.scheme === 'token') return this.#token(credentials.token);
     const { scheme, user, password } = credentials;

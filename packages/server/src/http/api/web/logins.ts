@@ -1,5 +1,5 @@
-// The logins of browsers, which live in this server's memory only. A login has two secrets, and a request needs both. Scripts
-// cannot read the cookie, but browsers send it to every port of the host. The CSRF token stays with the page of this port.
+// Browser logins, kept only in this server's memory. A request needs both of a login's secrets: the cookie, which
+// scripts cannot read but browsers send to every port of the host, and the CSRF token, which only this port's page has.
 
 import type { Identity } from '@corral/core';
 import { encodeText, sameSecret } from '@corral/protocol';
@@ -10,7 +10,7 @@ import { nameOf } from './policy.ts';
 export const loginsMax = 1000;
 const lifeMs = 12 * 3_600_000;
 
-/** Carries the CSRF token for event streams and downloads, which cannot set a header. */
+/** Query parameter that carries the CSRF token for event streams and downloads, which cannot set a header. */
 export const csrfParameter = 'csrfToken';
 
 export interface Login {
@@ -57,7 +57,7 @@ export class Logins {
     return login;
   }
 
-  /** The holder of the most logins loses its oldest, so that one caller cannot log the others out. */
+  /** Evicts the oldest login of the user with the most logins, so that one user cannot log the others out. */
   #evict(): void {
     const all = [...this.#byId.values()];
     const counts = new Map<string, number>();
