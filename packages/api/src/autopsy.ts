@@ -10,7 +10,9 @@ const server = z.int().describe('A server id; 0 for a standalone server');
 const visit = z
   .object({
     address: z.string(),
-    identities: z.array(z.string()).describe('`scheme:name`, without `ip`; at most four'),
+    identities: z
+      .array(z.string())
+      .describe('Up to four client identities as `scheme:name`, excluding the `ip` scheme'),
     from: time,
     to: time.nullable().describe('Null while the connection is open'),
     closedBy: z
@@ -45,7 +47,7 @@ export const ending = z
 export const sessionEnd = z
   .object({
     how: ending,
-    at: time.describe('With `unseen`: when this server noticed'),
+    at: time.describe('When the session ended; if `how` is `unseen`, when this server noticed the end'),
     zxid: zxid.nullable(),
     decidedBy: server.nullable(),
     silenceMs: ms.nullable().describe('Time since the last heartbeat; only on the server that expired the session'),
@@ -60,7 +62,7 @@ export const sessionSummary = z
   .object({
     id: sessionId,
     timeoutMs: z.int(),
-    local: z.boolean().describe('No other server knows this session'),
+    local: z.boolean().describe('True for a local session, which no other server knows'),
     startedAt: time.nullable().describe('Null if the session began before this server kept records'),
     end: sessionEnd.nullable(),
     connected: z.boolean().describe('True if the client is connected to this server now'),
@@ -95,7 +97,7 @@ export const sessionView = z
     visitCount: count,
     moves: z
       .array(z.object({ at: time, to: server }))
-      .describe('The last eight moves that this server allowed as the leader'),
+      .describe('The last eight moves of the session between servers that this server approved as leader'),
     returnedAt: time.nullable().describe('When the client first tried to resume the session here after its end'),
     outages: z
       .array(outage)

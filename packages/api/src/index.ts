@@ -1,4 +1,4 @@
-// The HTTP API as tables. The console imports only types from here, so that zod stays out of its bundle.
+// The HTTP API's routes and schemas. The console imports only types from here, so that zod stays out of its bundle.
 
 export { checkRequest } from './check.ts';
 export { openApiSteps, openApiText } from './openapi.ts';

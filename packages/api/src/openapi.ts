@@ -107,7 +107,7 @@ export function* openApiSteps(version: string): Generator<void, Json, void> {
   };
 }
 
-/** The whole document as the text of a file. */
+/** Serializes the OpenAPI document as JSON text. */
 export function openApiText(version: string): string {
   const steps = openApiSteps(version);
   for (;;) {

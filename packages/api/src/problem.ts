@@ -66,7 +66,7 @@ export type ProblemExtras = Pick<Problem, 'path' | 'index' | 'current' | 'curren
 
 const isZooKeepers = (code: ProblemCode): code is ErrorName => Object.hasOwn(errorTable, code);
 
-/** `detail` defaults to the meaning of the code. */
+/** Builds an RFC 9457 problem document. `detail` defaults to the description of the error code. */
 export function problemOf(code: ProblemCode, detail?: string, extras: ProblemExtras = {}): Problem {
   const { meaning, ...numbers } = isZooKeepers(code)
     ? { meaning: errorTable[code].meaning, status: statusOfError[code] ?? 409, zkCode: errorTable[code].code }

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 /** The URL prefix of all API routes. */
 export const apiBase = '/api/v1';
 
-/** `GET /me` reports which of these a caller has. Znode ACLs also apply. */
+/** Permissions that a route can require. `GET /me` reports which a caller has. Znode ACLs also apply. */
 export const capabilities = {
   read: 'read nodes, and see the health and the metrics of the server',
   write: 'create, change and delete nodes',
@@ -27,10 +27,10 @@ export interface Route {
   readonly summary: string;
   readonly description?: string;
   readonly needs: Capability | 'nothing';
-  /** Parameters in the path and in the query. The server converts their texts to the numbers and booleans asked for. */
+  /** Schemas of the path and query parameters. The server converts strings to the numbers and booleans they declare. */
   readonly params?: z.ZodObject;
   readonly query?: z.ZodObject;
-  /** A JSON body. */
+  /** The schema of the JSON request body. */
   readonly body?: z.ZodType;
   /** A read whose response has an `ETag`. It takes `If-Match` and `If-None-Match`. */
   readonly tagged?: true;
@@ -38,14 +38,14 @@ export interface Route {
   readonly conditional?: true;
   /** The schema of a JSON answer, or the media type of a stream. */
   readonly response: z.ZodType | 'text/event-stream' | 'application/octet-stream';
-  /** The status of success. Default 200. */
+  /** The HTTP status of a successful response. Default 200. */
   readonly status?: 201;
 }
 
-/** The rows of one area: `export const dataRoutes = { … } as const satisfies RouteTable`. */
+/** A group of related routes: `export const dataRoutes = { … } as const satisfies RouteTable`. */
 export type RouteTable = Readonly<Record<RouteKey, Route>>;
 
-/** Method and path of a key. */
+/** Splits a route key such as `GET /node` into method and path. */
 export function splitKey(key: RouteKey): { readonly method: Method; readonly path: string } {
   const [method, path] = key.split(' ');
   return { method: method as Method, path };

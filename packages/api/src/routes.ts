@@ -33,7 +33,7 @@ export type RouteName = keyof Routes;
 
 type Part = 'params' | 'query' | 'body';
 
-/** One part as a caller writes it. A part whose fields all have defaults may be left out. */
+/** The input type of one request part (params, query or body). It is optional if all its fields have defaults. */
 type Sent<R, P extends Part> =
   R extends Record<P, infer S extends z.ZodType>
     ? Record<string, never> extends z.input<S>

@@ -20,7 +20,7 @@ export const time = z.number().describe('Milliseconds since 1970');
 export const version = z.int32().describe('The version that the node must have; -1 matches every version');
 export const ttlMs = z.int().min(1).max(limits.ttlMsMax);
 
-/** The query parameter that continues a list, and the field of the answer that it comes from. */
+/** Pagination: the `cursor` query parameter takes the `next` field of the previous response. */
 export const cursor = z.string().min(1).max(8192).describe('`next` of the previous page');
 export const next = z.string().nullable().describe('The cursor of the next page; null on the last page');
 

@@ -11,7 +11,7 @@ interface Finding {
   readonly text: (server: string, duration: string) => string;
 }
 
-/** Every conclusion that the rules below can reach. */
+/** All possible diagnoses of why a session ended. */
 const findings = {
   alive: { cause: 'alive', text: () => 'The session is alive.' },
   closed: { cause: 'closed', text: () => 'The client closed the session itself.' },
@@ -99,8 +99,8 @@ export const verdict = z
     reason: z
       .enum(Object.keys(findings) as Reason[])
       .describe('The conclusion in detail, for programs and translations'),
-    server: z.int().nullable().describe('The server that the text refers to'),
-    ms: z.number().nullable().describe('The duration that the text refers to'),
+    server: z.int().nullable().describe('The id of the server that the diagnosis refers to'),
+    ms: z.number().nullable().describe('The duration that the diagnosis refers to'),
     text: z.string(),
   })
   .meta({ id: 'Verdict' });
@@ -141,7 +141,7 @@ export function verdictOf(views: readonly SessionView[]): Verdict {
   }
 }
 
-/** Events that are closer than this are taken to belong together. */
+/** Tolerance for comparing timestamps: events closer than this count as simultaneous. */
 const slackMs = 1000;
 
 /** The last connection before an expiry, and the server that it went to. */
@@ -179,7 +179,7 @@ function whyExpired(views: readonly SessionView[], end: SessionEnd, { session, t
     if (holder !== undefined && holder.recordingSince > heardAt) return found('restarted', holder.server);
     return end.lastServer === null ? found('partial') : found('elsewhere', end.lastServer);
   }
-  // The session has outlived this connection for so long that the client must have been elsewhere since.
+  // If the session outlived this connection by this long, the client must have moved to another server.
   const isStale = decider === undefined && (connection.visit.to ?? end.at) < heardAt - 2 * tickMs - slackMs;
   if (isStale) return found('partial');
   return (
@@ -194,7 +194,7 @@ function whyExpired(views: readonly SessionView[], end: SessionEnd, { session, t
 
 const lengthOf = ({ from, to }: Outage, now: number): number => (to ?? now) - from;
 
-/** A long stall is to blame if the client was not overdue when it began, and the connection did not outlive it. */
+/** Blames a long server stall for the expiry, unless the client was overdue before it or stayed connected after it. */
 function stall({ view, visit, end, timeoutMs }: LastConnection): Verdict | undefined {
   // A leader discounts its own stalls and reads pending heartbeats before it expires a session.
   if (visit.closedBy === 'end' && view.session?.end?.silenceMs !== null) return undefined;
@@ -229,7 +229,7 @@ function unanswered({ view, visit, timeoutMs }: LastConnection): Verdict | undef
   return isToBlame ? found('unanswered', view.server, visit.unansweredMs) : undefined;
 }
 
-/** The server of the client still had no leader when a leader expired the session. */
+/** Diagnoses an expiry that happened while the client's server was still without a leader. */
 function isolation({ view, visit, end }: LastConnection): Verdict | undefined {
   const isCutOff = view.outages.some(
     ({ kind, from, to }) => kind === 'election' && from <= end.at && (to ?? Infinity) >= end.at,
@@ -237,7 +237,7 @@ function isolation({ view, visit, end }: LastConnection): Verdict | undefined {
   return visit.closedBy === 'election' && isCutOff ? found('isolated', view.server) : undefined;
 }
 
-/** The fallback: infers the cause from how the connection ended. */
+/** The fallback diagnosis: infers why the session expired from how its last connection ended. */
 function closing({ view: { server }, visit, end, timeoutMs, returnedAt }: LastConnection): Verdict {
   switch (visit.closedBy) {
     case 'client':

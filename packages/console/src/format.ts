@@ -7,7 +7,7 @@ export const formatCount = (count: number): string => count.toLocaleString('en',
 
 const short = (value: number): string => String(Math.abs(value) >= 100 ? Math.round(value) : +value.toPrecision(3));
 
-/** 1536 as 1.5 KiB. */
+/** Formats a byte count: 1536 as 1.5 KiB. */
 export function formatBytes(bytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   return `${short(bytes / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;

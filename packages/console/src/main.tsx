@@ -1,4 +1,4 @@
-// The start of the console in a browser.
+// Browser entry point of the web console.
 
 import './ui/base.css';
 import { render } from 'preact';

@@ -6,7 +6,7 @@ import type { groups, titles } from './strings/frame.ts';
 
 /** A page of the console. */
 export interface PageRow {
-  /** The first part of its URL, and the key of its title and icon. */
+  /** The first segment of the page's URL, and the key of its title and icon. */
   readonly id: keyof typeof titles;
   readonly group: keyof typeof groups;
   /** If true, the page works without the API, and so needs no login. */
@@ -57,7 +57,7 @@ export const pages: readonly PageRow[] = [
     load: async () => (await import('./settings/page.tsx')).SettingsPage,
   },
 
-  // Tools.
+  // Pages in the Tools section of the menu.
   { id: 'console', group: 'tools', load: async () => (await import('./shell/page.tsx')).ConsolePage },
 
   { id: 'explorer', group: 'tools', open: true, load: async () => (await import('./explorer/page.tsx')).ExplorerPage },

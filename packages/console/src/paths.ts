@@ -1,4 +1,4 @@
-// Paths of nodes.
+// Helpers for znode paths.
 
 /** The path of a child. */
 export const joined = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);

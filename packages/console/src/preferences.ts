@@ -26,13 +26,13 @@ export function withStorage<T>(use: () => T): T | undefined {
 
 const prefersChinese = typeof navigator !== 'undefined' && navigator.language.startsWith('zh');
 
-/** The language of all texts; at first the browser's. */
+/** The UI language. Default: the browser's. */
 export const language = preference('language', ['en', 'zh-CN'], prefersChinese ? 'zh-CN' : 'en');
 
 /** The colors; `system` follows the operating system. */
 export const theme = preference('theme', ['system', 'light', 'dark'], 'system');
 
-/** Keeps the attributes `lang` and `data-theme` of the document in step with the choices. Call it once. */
+/** Keeps the document's `lang` and `data-theme` attributes in sync with the user's preferences. Call it once. */
 export function applyPreferences(): void {
   effect(() => {
     document.documentElement.lang = language.value;

@@ -3,7 +3,7 @@
 
 import { signal } from '@preact/signals';
 
-/** A view: the id of its page ('' for the first page), and the parameters that the page gives a meaning. */
+/** A parsed console URL: the page id ('' for the start page) and the page's parameters. */
 export interface Route {
   readonly page: string;
   readonly params: Readonly<Record<string, string | undefined>>;
@@ -12,7 +12,7 @@ export interface Route {
 /** Parameters of a link. Those that are undefined, empty or false are left out. */
 export type Params = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** Reads the part of a URL from # on. Any text is some route; broken escapes become replacement characters. */
+/** Parses a URL fragment. Never throws: invalid escapes become replacement characters. */
 export function parseRoute(hash: string): Route {
   const [, page, query] = /^#?\/?([^?]*)\??(.*)$/s.exec(hash)!;
   return { page, params: Object.fromEntries(new URLSearchParams(query)) };
@@ -33,7 +33,7 @@ export function followAddress(): void {
   addEventListener('hashchange', () => (route.value = parseRoute(location.hash)));
 }
 
-/** Shows a view. With `replace`, the Back button skips the present one. */
+/** Navigates to `href`. With `replace`, it replaces the current browser history entry. */
 export function go(href: string, { replace = false } = {}): void {
   if (href === location.hash) return;
   history[replace ? 'replaceState' : 'pushState'](null, '', href);
@@ -43,7 +43,7 @@ export function go(href: string, { replace = false } = {}): void {
 /** The `href` of the present view with some parameters changed. */
 export const linkWith = (params: Params): string => link(route.value.page, { ...route.value.params, ...params });
 
-/** Changes parameters of the present view without a step in the history: for filters and the like. */
+/** Changes URL parameters, such as filters, without adding a browser history entry. */
 export function setParams(params: Params): void {
   go(linkWith(params), { replace: true });
 }

@@ -1,4 +1,4 @@
-// The protocol package: everything a ZooKeeper client and server must agree on, and nothing that runs.
+// Entry point of the protocol package: the codecs, constants and helpers that clients and servers share.
 
 export { JuteReader } from './jute/reader.ts';
 export { copyBytes } from './jute/bytes.ts';

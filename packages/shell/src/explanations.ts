@@ -147,6 +147,6 @@ export function explainedErrors(): Explained[] {
   }));
 }
 
-/** Accepts NoNode, NONODE, NoNodeException or -101. */
+/** Looks up an error by name or code: NoNode, NONODE, NoNodeException or -101. */
 export const findError = (text: string): Explained | undefined =>
   explainedErrors().find(({ name, code }) => plain(name) === plain(text) || String(code) === text);

@@ -85,7 +85,9 @@ export const clientRoutes = {
     needs: 'inspect',
     query: z.strictObject(paging),
     response: list(z.object({ identities: z.array(identity), endsAt: time, isSelf: z.boolean() })).extend({
-      tokens: z.array(z.enum(['admin', 'one-time'])).describe('`console.token`, and an unused one of `corral dev`'),
+      tokens: z
+        .array(z.enum(['admin', 'one-time']))
+        .describe('The accepted tokens: `console.token`, and an unused one-time token of `corral dev`'),
     }),
   },
 } as const satisfies RouteTable;

@@ -97,11 +97,13 @@ export const samples = z
   .object({
     stepMs: count,
     fsyncBoundsMs: z.array(count).describe('Upper bounds of the `fsyncs` buckets; the last bucket is unbounded'),
-    time: z.array(time).describe('The end of each step, oldest first. The other lists have one entry for each'),
+    time: z
+      .array(time)
+      .describe('The end time of each sampling interval, oldest first. The other lists have one entry per interval'),
     opsPerSecond: z.array(z.number()).describe('Requests of clients to this server, without pings'),
-    p50Ms: percentile.describe('Median latency in whole ms; null for a step without a request'),
+    p50Ms: percentile.describe('Median latency in whole ms; null for a sampling interval without a request'),
     p99Ms: percentile,
-    outstanding: z.array(count).describe('Writes in flight; the highest sample of the step'),
+    outstanding: z.array(count).describe('Peak number of writes in flight in each sampling interval'),
     connections: z.array(count),
     fsyncs: z.array(z.array(count)).describe('The number of fsyncs in each bucket'),
   })

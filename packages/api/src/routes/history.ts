@@ -52,7 +52,7 @@ export const txnBatch = z.object({
   skipped: z
     .object({ after: zxid, before: zxid })
     .optional()
-    .describe('More was written than an event holds. `GET /txns` has what lies between these zxids'),
+    .describe('Transactions were omitted to fit the event. `GET /txns` returns those between these zxids'),
 });
 
 const afterMs = z.number().optional().describe('Milliseconds since the proposal');
@@ -87,7 +87,9 @@ export const historyRoutes = {
       'matches is not known before all logs are read; `oldest` and `newest` give the range of the search.',
     needs: 'inspect',
     query: z.strictObject({
-      from: zxid.optional().describe('The first zxid to look at, such as `next`. Default: the end that `order` names'),
+      from: zxid
+        .optional()
+        .describe('The zxid to start at, such as `next` of the previous page. Default: newest or oldest, by `order`'),
       order: z.enum(['oldest', 'newest']).default('oldest').describe('The sort order'),
       path: path.optional().describe('Only changes of this node and of those below it'),
       exact: z.boolean().default(false).describe('With `path`: the history of that node alone'),
@@ -120,7 +122,10 @@ export const historyRoutes = {
       logDir: z.string(),
       snapshots: amount,
       logs: amount,
-      purge: amount.extend({ keep: count, intervalHours: z.number().describe('0: the server never purges') }),
+      purge: amount.extend({
+        keep: count,
+        intervalHours: z.number().describe('The autopurge interval; 0 if the server never purges'),
+      }),
       slowFsyncs: count.describe('The number of fsyncs above `fsync.warningthresholdms`'),
       backupRefusal: z.string().nullable().describe('Why this caller may not download a backup; null if allowed'),
       files: z.array(file),

@@ -89,7 +89,7 @@ export const treeRoutes = {
       contains: pattern.optional().describe('A text that occurs in the data'),
       owner: sessionId.optional().describe('Ephemeral nodes of this session'),
       kind: nodeKind.optional(),
-      minBytes: count.optional().describe('Data of at least this size'),
+      minBytes: count.optional().describe('Only nodes whose data has at least this many bytes'),
       modifiedAfter: time.optional(),
       modifiedBefore: time.optional(),
       cursor: cursor.optional(),

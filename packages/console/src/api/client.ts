@@ -5,7 +5,7 @@ import { signal } from '@preact/signals';
 import { withStorage } from '../preferences.ts';
 import { problems, t } from '../strings/connection.ts';
 
-/** The caller as the server sees it; undefined until the first answer. */
+/** The user's identities and capabilities, from `GET /me`; undefined until the first response. */
 export const me = signal<Me | undefined>(undefined);
 
 /** The storage key of the CSRF token. It includes the URL prefix: a proxy may put several servers on one origin. */
@@ -15,7 +15,7 @@ const csrfKey = (): string => `corral.csrfToken${new URL('..', location.href).pa
 const csrfToken = (): string | undefined =>
   withStorage(() => localStorage.getItem(csrfKey())) ?? me.peek()?.csrfToken ?? undefined;
 
-/** Keeps the token of a new login, or forgets it. */
+/** Stores the CSRF token of a new login; null removes the stored token. */
 export const keepCsrfToken = (token: string | null): void =>
   withStorage(() => (token === null ? localStorage.removeItem(csrfKey()) : localStorage.setItem(csrfKey(), token)));
 

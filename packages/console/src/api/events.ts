@@ -18,10 +18,10 @@ export const streamTrouble = signal<'unsupported' | 'crowded' | 'interrupted' | 
 
 /** A component's interest in a topic. */
 export interface Listener<N extends TopicName> {
-  /** For the topics that take a path, such as `tree`. */
+  /** The znode paths to subscribe to, for topics that take a path, such as `tree`. */
   readonly paths?: readonly string[] | undefined;
   readonly onEvent: (data: EventData<N>) => void;
-  /** Events may have been missed, so read again what is shown. It is also called whenever a stream has started. */
+  /** Tells the listener to reload its data, because events may have been missed. Also called when a stream starts. */
   readonly onReset: () => void;
 }
 

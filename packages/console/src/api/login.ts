@@ -8,7 +8,7 @@ import { api, isReachable, keepCsrfToken, me } from './client.ts';
 
 const checkMs = 10_000;
 const retryMs = 1000;
-/** Timeout of the periodic check. */
+/** Timeout of the periodic request that checks reachability and login state. */
 const timeoutMs = 30_000;
 
 /** The error from `GET /me` or from redeeming the URL's token, if any. */
@@ -38,7 +38,7 @@ export async function logOut(): Promise<void> {
   location.reload();
 }
 
-/** Asks the server who we are. A failure shows in `isReachable` or in `refusal`. */
+/** Asks the server for the user's identity. A failure is recorded in `isReachable` or `refusal`. */
 export async function checkServer(): Promise<void> {
   try {
     become(await api('GET /me', {}, AbortSignal.timeout(timeoutMs)));
@@ -56,7 +56,7 @@ async function redeemToken(): Promise<void> {
   await logIn({ scheme: 'token', token }).catch((error: unknown) => (refusal.value = error));
 }
 
-/** Starts the periodic check. Call it once, before the first render. */
+/** Polls the server for reachability and login state. Call it once, before the first render. */
 export async function watchServer(): Promise<never> {
   addEventListener('hashchange', () => void redeemToken());
   let wake = (): void => undefined;

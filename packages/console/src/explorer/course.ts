@@ -19,7 +19,7 @@ const addressDelayMs = 400;
 
 function bootOf({ voters, observers, seed }: Ensemble): string {
   const names = (from: number, count: number) => 'ABCDEFGHI'.slice(from, from + count).replace(/\B/g, ' ');
-  // Without anyOrder, events of one moment happen in the order of their creation, whatever the seed is.
+  // The seed matters only with the `anyOrder` option: otherwise simultaneous events run in creation order.
   const chance = seed === usualEnsemble.seed ? '' : ` with seed=${seed} anyOrder=30`;
   return `boot ${names(0, voters)}${observers > 0 ? ` observers ${names(voters, observers)}` : ''}${chance}`;
 }
@@ -27,12 +27,12 @@ function bootOf({ voters, observers, seed }: Ensemble): string {
 export class Course {
   /** The open lesson; undefined when the user experiments without one. */
   readonly lesson = signal<Lesson | undefined>(undefined);
-  /** Number of completed steps. */
+  /** Number of completed steps of the open lesson. */
   readonly step = signal(0);
-  /** True while a step is playing. */
+  /** True while a lesson step is playing. */
   readonly isUnderWay = signal(false);
   readonly #run: Run;
-  /** The moment at which the playing step ends, once the simulator has recorded it. */
+  /** The simulation moment at which the current lesson step ends, once the simulator has recorded it. */
   readonly #end = signal<number | undefined>(undefined);
   #begun: Promise<void> | undefined;
   #turn = 0;
@@ -42,7 +42,7 @@ export class Course {
     effect(() => {
       const [view, end] = [run.view.value, this.#end.value];
       if (end === undefined || view === undefined) return;
-      // Advance if the step has played to its end. If the user changed the run meanwhile, stay at this step.
+      // Advance if the lesson step has played to its end, but not if the user changed the simulation meanwhile.
       if (view.moment >= end) this.#place(this.lesson.peek(), this.step.peek() + 1);
       else if (view.head !== end) this.#place(this.lesson.peek(), this.step.peek());
     });
@@ -71,13 +71,13 @@ export class Course {
     if (turn === this.#turn) this.#end.value = this.#run.view.value?.head;
   }
 
-  /** Skips to the end of the playing step. */
+  /** Skips to the end of the lesson step that is playing. */
   async skip(): Promise<void> {
     await this.#begun;
     if (this.#end.value !== undefined) await this.#run.seek(this.#end.value);
   }
 
-  /** Shows what the parameters of a URL name: `lesson`, `step` and `scenario`. Without any, it is free play. */
+  /** Opens the `lesson`, `step` or `scenario` named in a URL query. With none, starts a simulation without a lesson. */
   async visit(query: string): Promise<void> {
     const params = new URLSearchParams(query);
     const lesson = lessons.find(({ id }) => id === params.get('lesson'));
@@ -117,7 +117,7 @@ export class Course {
       clearTimeout(timer);
       timer = undefined;
       const found = query();
-      // A URL without a run, such as the menu link, keeps the current run and is rewritten to name it.
+      // A URL with no lesson or scenario, such as the menu link, is rewritten to name the current simulation.
       if (found === undefined) timer = window.setTimeout(write, addressDelayMs);
       else if (isOwn()) void this.visit(found);
     };

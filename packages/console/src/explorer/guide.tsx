@@ -1,4 +1,4 @@
-// The choice of a lesson or an ensemble, and the card with the text of a lesson.
+// The explorer's lesson and ensemble selectors, and the card that shows a lesson's text.
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';

@@ -24,7 +24,7 @@ export function Lanes({ run, view }: { readonly run: Run; readonly view: View })
   const serverNames = servers.map(({ name }) => name);
   const names = [...clients.map(({ name }) => name).filter(isSeen), ...serverNames];
   const gap = Math.max(0, width - gutter) / names.length;
-  // A rogue peer has no lane, so its arrows start at the edge.
+  // The simulator's misbehaving ("rogue") peer has no lane in the diagram, so its arrows start at the left edge.
   const xOf = (name: string) => gutter + gap * Math.max(names.indexOf(name) + 0.5, 0);
   const layout = layOutLanes(view);
   const height = Math.max(layout.height, room);
@@ -73,7 +73,7 @@ export function Lanes({ run, view }: { readonly run: Run; readonly view: View })
   );
 }
 
-/** The keys of a list box. Escape chooses none, so that the inspector follows the newest packet again. */
+/** Handles keys that select a packet. Escape clears the selection, so the inspector follows the newest packet. */
 function choosePacket(event: KeyboardEvent, run: Run, { packets }: View): void {
   const found = packets.findIndex(({ id }) => id === run.inspected.value);
   const at = found < 0 ? packets.length : found;
@@ -102,7 +102,7 @@ function Background({ layout, names, servers, xOf, size: { width, height } }: Ba
   const { rows, gaps, actions, flushes } = layout;
   const middle = (gutter + width) / 2;
   const hasRoom = (width - gutter) / names.length > 84;
-  // A lane has a piece for each role that its server had.
+  // Split each server's lane of the sequence diagram into one segment per role that the server had.
   const changes = servers.flatMap((name, server) =>
     rows
       .map(({ y, instant }, at) => ({

@@ -11,7 +11,7 @@ import { standingOf } from './words.ts';
 const left = 30;
 const cellWidth = 58;
 const rowHeight = 38;
-/** The simulator reports at most this many cells. */
+/** The simulator reports at most this many log entries per server. */
 const columnsMax = 16;
 const colors = 6;
 const shortNames = new Map([
@@ -67,7 +67,7 @@ export function Logs({ state: { servers, decidedPlace, decided } }: { readonly s
 interface StripProps {
   readonly server: LabServer;
   readonly y: number;
-  /** Number of leading cells that do not fit. */
+  /** Number of oldest log entries that are not drawn for lack of width. */
   readonly hidden: number;
   readonly edgeOf: (place: number) => number;
   readonly width: number;

@@ -18,7 +18,7 @@ export interface Request {
 
 export interface Reply {
   readonly view: View;
-  /** The scenario of the view as a parameter of a URL. */
+  /** The current scenario, encoded as a URL parameter for sharing. */
   readonly link: string;
   /** refused: invalid input, nothing ran. unmet: a statement failed. unreached: the goal was not reached. */
   readonly problem?: { readonly kind: 'refused' | 'unmet' | 'unreached'; readonly detail: string };

@@ -19,13 +19,13 @@ const underWay = 0.56;
 const spacing = 12;
 const queueMax = 4;
 
-/** The place of every server and client, and the height that they need. */
+/** Computes the coordinates of every server and client in the diagram, and the diagram's height. */
 function layOut(servers: readonly LabServer[], clients: readonly LabClient[]) {
   const count = servers.length;
   const [across, down] = count <= 3 ? [128, 84] : count <= 5 ? [134, 80] : [140, 128];
   const places = new Map<string, Point>();
   for (const [at, { name }] of servers.entries()) {
-    // With equal histories the last server is elected, so it gets the top.
+    // Draw the server with the highest id at the top, because it wins the election when all zxids are equal.
     const angle = (-2 * Math.PI * (at + 1)) / count;
     places.set(name, { x: width / 2 + across * Math.sin(angle), y: 72 + down - down * Math.cos(angle) });
   }
@@ -90,7 +90,7 @@ interface LinkProps extends Placed {
   readonly run: Run;
 }
 
-/** Mouse only. Keyboard users have the buttons and the statement field. */
+/** Draws a clickable network link between servers. Keyboard users use the buttons or the statement field instead. */
 function Link({ ends, places, cuts, run }: LinkProps) {
   const [a, b] = ends.map(({ name }) => name);
   const [from, to] = [places.get(a)!, places.get(b)!];
@@ -142,7 +142,7 @@ function Client({ client: { name, server, state, requests }, places }: Placed & 
   );
 }
 
-/** The last write to the store that the lock protects. */
+/** Draws the external store that the simulated lock protects, with its last write. */
 function Store({
   write: { client, token, isAccepted },
   y,
@@ -212,7 +212,7 @@ function Server({ server, at, isAbove, run }: ServerProps) {
   );
 }
 
-/** A packet flies half of its way when it is sent, waits there, and flies the rest when it is delivered. */
+/** Animates packets: each moves halfway along its link when sent, and the rest of the way when delivered. */
 function Packets({ view: { packets, state }, places, run }: Placed & { readonly view: View; readonly run: Run }) {
   const queues = new Map<string, number>();
   const isUnderWay = ({ delivered, lost }: PacketView) => (delivered ?? lost) === undefined;
@@ -222,7 +222,7 @@ function Packets({ view: { packets, state }, places, run }: Placed & { readonly 
     const link = `${packet.from}>${packet.to} ${isUnderWay(packet)}`;
     const ahead = queues.get(link) ?? 0;
     queues.set(link, ahead + 1);
-    // On a cut link, only what was just sent is shown, on its way to the cut.
+    // On a partitioned link, draw only packets that were just sent, moving towards the break.
     const isCut = isUnderWay(packet) && state.network.cuts.includes(`${packet.from}>${packet.to}`);
     if (isCut ? packet.sent < state.now : ahead >= queueMax) return [];
     const resting = isCut

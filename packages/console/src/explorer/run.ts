@@ -1,4 +1,4 @@
-// Playback of the explorer's run. The worker owns the run; this holds its last view and the user's selection.
+// Playback of a simulation. A web worker runs it; this module holds its latest view and the user's selection.
 
 import type { Goal, View } from '@corral/sim';
 import { batch, signal } from '@preact/signals';
@@ -19,7 +19,7 @@ export interface Problem {
   readonly detail: string;
 }
 
-/** Real time at 1× speed of a frame with moving packets, and of any other frame. */
+/** Animation time at 1× speed: first for a frame with moving packets, then for any other frame. */
 export const flightMs = 520;
 const glanceMs = 110;
 /** Simulated idle time after which playback stops. It is longer while a paused client's session may still expire. */
@@ -27,13 +27,13 @@ const restMs = { usual: 4000, expiring: 25_000 };
 
 export class Run {
   readonly view = signal<View | undefined>(undefined);
-  /** The scenario of the view as a parameter of a URL. */
+  /** The current scenario, encoded as a URL parameter for sharing. */
   readonly link = signal('');
   readonly problem = signal<Problem | undefined>(undefined);
   readonly pace = signal<Pace>('paused');
   readonly speed = signal(1);
   readonly showsAll = signal(false);
-  /** The server that the buttons act on. */
+  /** The selected simulated server, which the action buttons apply to. */
   readonly server = signal('A');
   /** The packet that the user has chosen; without one, the inspector follows the newest. */
   readonly inspected = signal<number | undefined>(undefined);
@@ -147,7 +147,7 @@ export class Run {
   /** Sends a user's command, and shows its error, if any. */
   async #request(command: Command): Promise<Reply | undefined> {
     const reply = await this.#send(command);
-    // An invariant violation is shown separately.
+    // Invariant violations have their own display, so they are not also stored in `problem`.
     if (reply !== undefined) this.problem.value = reply.view.state.violation === undefined ? reply.problem : undefined;
     return reply;
   }

@@ -9,7 +9,7 @@ import type { Run } from './run.ts';
 interface ScriptProps {
   readonly run: Run;
   readonly view: View;
-  /** The address that shows this run; undefined where the explorer has none of its own. */
+  /** The URL that reproduces this simulation; undefined if the explorer does not keep its state in the URL. */
   readonly url: string | undefined;
 }
 

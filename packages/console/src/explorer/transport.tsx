@@ -1,4 +1,4 @@
-// The controls of time: play, step, run until, and the scrubber.
+// Playback controls of the simulation: play, step, run until, and the scrubber.
 
 import type { View } from '@corral/sim';
 import { t } from '../strings/explorer.ts';

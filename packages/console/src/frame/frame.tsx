@@ -15,7 +15,7 @@ import { Account, Banner, Gate } from './account.tsx';
 import { Palette, isPaletteOpen } from './palette.tsx';
 import './frame.css';
 
-/** The whole console. */
+/** The root component of the web console. */
 export function Frame() {
   const page = route.value.page === '' ? pages[0] : pages.find(({ id }) => id === route.value.page);
   const title = page ? titles[page.id] : t.notFound;

@@ -1,4 +1,4 @@
-// The keys that work on every page. The Help page lists them.
+// Global keyboard shortcuts. The Help page lists them.
 
 import { go, link } from '../router.ts';
 import { isPaletteOpen } from './palette.tsx';

@@ -9,7 +9,7 @@ import { Loaded } from '../ui/states.tsx';
 import { Extent, Table } from '../ui/table.tsx';
 import './help.css';
 
-/** As much of OpenAPI as this page shows. */
+/** The subset of an OpenAPI schema that this page displays. */
 interface Schema {
   readonly type?: string | readonly string[];
   readonly enum?: readonly string[];

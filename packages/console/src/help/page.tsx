@@ -1,4 +1,4 @@
-// The Help page: keys, commands, errors and the HTTP API. All but the keys come from the tables that the code runs on.
+// The Help page: keyboard shortcuts, and references for commands, errors and the HTTP API generated from code.
 
 import { shellCommands } from '@corral/shell';
 import { explainedErrors, findError } from '@corral/shell/explanations';

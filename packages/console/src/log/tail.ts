@@ -12,7 +12,7 @@ export type TxnFilter = Pick<NonNullable<RouteInput<'GET /txns'>['query']>, 'pat
 
 /** The contents of the live view. */
 export interface Tail {
-  /** Newest first. */
+  /** The loaded transactions, newest first. */
   readonly txns: readonly Txn[];
   /** True if the logs contain no older matching transactions. */
   readonly isWhole: boolean;

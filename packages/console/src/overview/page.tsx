@@ -106,7 +106,7 @@ function Charts({ samples }: { readonly samples: Samples }) {
     one(t.outstanding, samples.outstanding),
     one(t.connections, samples.connections),
   ];
-  // The library of the full charts is as large as the rest of this page, so it loads only when the user asks for them.
+  // Chart needs uPlot, which doubles this page's download, so use Sparkline until the user asks for detail.
   const Lines = isDetailed() ? Chart : Sparkline;
   return (
     <div class="grid charts">

@@ -16,7 +16,7 @@ export interface Seat {
 }
 
 const [width, height, radius] = [440, 270, 92];
-/** More servers than this leave no room for notes. */
+/** Most servers for which the diagram has room to show a note per server. */
 const notedMax = 9;
 
 /** Draws the servers on a circle. `label` describes the picture for screen readers. */

@@ -30,7 +30,7 @@ function joined(held: Samples, fresh: Samples): Samples {
   };
 }
 
-/** The samples for the choice of `RangeSwitch`. */
+/** Loads metric samples for the time range selected with `RangeSwitch`. */
 export function useSamples(): Load<Samples> {
   const range = chosen('range', ranges);
   const load = useLoad((signal) => api('GET /metrics', { query: { range } }, signal), [range]);

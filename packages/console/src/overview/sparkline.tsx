@@ -1,10 +1,10 @@
-// Lines over time in plain SVG, with their latest and highest values. They need no library, so the first page can afford them.
+// Time series in plain SVG, with latest and highest values. Needs no chart library, so the start page stays small.
 
 import { formatCount, formatTime } from '../format.ts';
 import { t } from '../strings/overview.ts';
 import type { ChartProps } from '../ui/chart.tsx';
 
-/** Takes the same content as `Chart`. All lines share one scale, from zero to the highest value. */
+/** A small line chart with the props of `Chart`. All lines share one scale, from zero to the highest value. */
 export function Sparkline({ label, times, series, format = formatCount, height = 160 }: ChartProps) {
   const peakOf = (values: readonly (number | null)[]) => Math.max(0, ...values.map((value) => value ?? 0));
   const top = peakOf(series.map(({ values }) => peakOf(values))) || 1;
@@ -15,7 +15,7 @@ export function Sparkline({ label, times, series, format = formatCount, height =
     values.map((value, at) => {
       if (value === null) return '';
       const point = `${((1000 * (times[at] - times[0])) / spanMs).toFixed(1)} ${(100 - (100 * value) / top).toFixed(1)}`;
-      // A step of no length draws a dot, so that a value between two gaps can be seen.
+      // A zero-length SVG segment draws a dot, so that a value between two gaps is visible.
       return at === 0 || values[at - 1] === null ? `M${point}h0` : `L${point}`;
     });
   return (

@@ -15,7 +15,9 @@ export function looksLikeBarrier({ kind, stat, content }: Child): boolean {
   return isUntouched && (stat.dataLength === 0 || /^\d{1,3}(\.\d{1,3}){3}$/.test(content?.data ?? ''));
 }
 
-/** Returns a test for paths of known recipes. A group covers only its members, because any parent can be a group. */
+/**
+ * Returns a predicate for paths that belong to `recipes`. A group claims only its members, as any parent can be one.
+ */
 export function explainedBy(recipes: readonly Recipe[]): (path: string) => boolean {
   const parties = new Set(recipes.flatMap((recipe) => recipe.parties.map(({ path }) => path)));
   const roots = new Set(recipes.flatMap(({ kind, path }) => (kind === 'group' ? [] : [path])));

@@ -19,7 +19,7 @@ import type { Party, Recipe } from './recognize.ts';
 
 type Figures = Partial<Record<'items' | 'taken' | 'dead' | 'permits', number>> & { readonly isOpen?: boolean };
 
-/** Longer names are truncated. The link leads to the full value. */
+/** Most characters shown of a participant's name. Its link leads to the full value. */
 const nameMax = 22;
 
 /** A recipe's nodes may be deleted at any time, or be unreadable for the user. */
@@ -45,7 +45,7 @@ async function figuresOf({ kind, path, parties }: Recipe, signal: AbortSignal): 
   return { items: sum(items), taken: sum(/^taken$/), ...(folders(/^dead$/).length > 0 && { dead: sum(/^dead$/) }) };
 }
 
-/** The data of the first children of each participant's parent, by path. */
+/** Fetches the data of a recipe's participant nodes, by path. Reads one page of children per parent. */
 async function dataOf(parties: readonly Party[], signal: AbortSignal): Promise<Map<string, string>> {
   const data = new Map<string, string>();
   for (const path of new Set(parties.map((party) => parentPath(party.path)))) {

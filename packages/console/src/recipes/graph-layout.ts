@@ -7,7 +7,7 @@ export interface Arc {
   readonly edge: Edge;
   readonly from: number;
   readonly to: number;
-  /** Left or right of the column; 0 for the straight line between neighbors. */
+  /** The side of the vertex column on which the edge is drawn; 0 for a straight line between neighbors. */
   readonly side: -1 | 0 | 1;
 }
 
@@ -33,7 +33,9 @@ export function layOut(edges: readonly Edge[]): { readonly rows: string[]; reado
   return { rows: [...rowOf.keys()], arcs };
 }
 
-/** Numbers the vertices. Branches come before the rest of a cycle, or the arc that closes the cycle would cross theirs. */
+/**
+ * Numbers the vertices depth-first. Edges that leave a cycle go first, so that the cycle's closing arc crosses none.
+ */
 function depthFirst(edges: readonly Edge[]): Map<string, number> {
   const neighbors = new Map(
     edges.flatMap(({ session, lock }) => [session, lock]).map((name) => [name, [] as string[]]),

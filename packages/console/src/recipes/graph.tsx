@@ -17,10 +17,10 @@ const middleOf = (row: number): number => (row + 0.5) * rowHeight;
 
 function Arrow({ edge: { waits, inCycle }, from, to, side }: Arc) {
   const down = Math.sign(to - from);
-  // A straight arrow joins top and bottom. An arc keeps off the middle of a side, where another one may end.
+  // Straight arrows end at a box's top or bottom. Arcs end off-center on its side, so that two do not overlap.
   const inset = down * (side === 0 ? boxHeight / 2 + 2 : 5);
   const [x, start, end] = [side * (boxWidth / 2 + 2), middleOf(from) + inset, middleOf(to) - inset];
-  // A longer arc swings out further, around those within it.
+  // Edges that span more rows curve out further, so that they pass around shorter edges.
   const bend = x + side * 180 * (1 - Math.abs(to - from) ** -0.5);
   return (
     <g class={inCycle ? 'edge bad' : 'edge'}>

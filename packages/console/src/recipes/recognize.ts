@@ -58,7 +58,7 @@ function placeOf(table: typeof places, path: string): readonly [RecipeKind, stri
   return undefined;
 }
 
-/** The recipes that these ephemeral nodes and marks belong to, sorted by path. */
+/** Returns the recipes that these ephemeral nodes and persistent marker nodes belong to, sorted by path. */
 export function recognize(ephemerals: readonly Match[], marked: readonly Match[]): Recipe[] {
   const found = new Map<string, { kind: RecipeKind; nodes: Match[] }>();
   const add = (kind: RecipeKind, path: string, nodes: readonly Match[]) => {

@@ -84,7 +84,7 @@ export function SearchPage() {
   );
 }
 
-/** The conditions in the URL. The server checks them, and says what is wrong with one. */
+/** Builds the search query from the URL parameters. Validation is left to the server. */
 function queryOf({ glob, text, newerThan, olderThan, ...rest }: typeof route.value.params): Query {
   const ago = (minutes: string | undefined) => (minutes ? Date.now() - Number(minutes) * 60_000 : undefined);
   // Turns plain text into a substring glob. Without wildcards, it would have to match a whole name or path.

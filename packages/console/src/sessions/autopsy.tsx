@@ -108,7 +108,7 @@ function Findings({ id, answer }: { readonly id: string; readonly answer: Answer
   );
 }
 
-/** Lists the members that did not respond. It precedes the cause, which their data could change. */
+/** Lists the members that did not respond. Shown above the session's diagnosis, which their data could change. */
 function Unheard({ id, unheard }: { readonly id: string; readonly unheard: Answer['unheard'] }) {
   return (
     <Notice tone="warn">
@@ -184,7 +184,7 @@ function Summary({ session, moves, returnedAt, recordingSince }: Story) {
   );
 }
 
-/** For an ended session, shows at most the last ten timeouts, so that the end stays visible. */
+/** Draws a session's timeline. For an ended session it spans at most ten session timeouts, to keep the end visible. */
 function Timeline({ visits, outages, now, recordingSince, session: { startedAt, end, timeoutMs } }: Story) {
   const to = end?.at ?? now;
   const from = startedAt ?? recordingSince;

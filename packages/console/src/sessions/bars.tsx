@@ -3,7 +3,7 @@
 import type { Tone } from '../ui/layout.tsx';
 import './sessions.css';
 
-/** Milliseconds since 1970. */
+/** A time interval, with both ends in milliseconds since 1970. */
 export interface Span {
   readonly from: number;
   readonly to: number;

@@ -5,7 +5,7 @@ import type { Autopsy } from '@corral/api';
 /** Connections, moves and outages of all servers, oldest first. Undefined when no server remembers the session. */
 export function storyOf({ views, end }: Pick<Autopsy, 'views' | 'end'>) {
   const sessions = views.flatMap(({ session }) => session ?? []);
-  // Only the server of the client knows its watches, and a member that has restarted does not know when it began.
+  // Prefer the client's current server: only it knows the watches, and a restarted one lacks the session's start.
   const best = sessions.find(({ connected }) => connected) ?? sessions.at(0);
   if (best === undefined) return undefined;
   const startedAt = sessions.find((one) => one.startedAt !== null)?.startedAt ?? null;

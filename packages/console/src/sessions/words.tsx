@@ -1,4 +1,4 @@
-// Pieces that the list of sessions and the view of one session share.
+// Components shared by the session list and the session detail view.
 
 import type { SessionEnd } from '@corral/api';
 import { endings, t } from '../strings/sessions.ts';
@@ -6,7 +6,7 @@ import { Badge } from '../ui/layout.tsx';
 import type { Tone } from '../ui/layout.tsx';
 import { Safe } from '../ui/safe.tsx';
 
-/** A standalone server has the id 0. */
+/** Formats a server id for display. A standalone server has the id 0. */
 export const serverName = (id: number | null): string =>
   id === null ? t.anotherServer : id === 0 ? t.thisServer : t.server(id);
 

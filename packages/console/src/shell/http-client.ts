@@ -91,7 +91,7 @@ export const httpClient: ShellClient = {
   },
   async countDescendants(path, options) {
     const { total, closed } = await call('GET /space', { query: { path, limit: 1 } }, options?.signal);
-    // The count would miss the children of unreadable nodes.
+    // `closed` counts unreadable nodes. Fail instead of returning a total that omits their descendants.
     if (closed > 0) throw new ZkError('NoAuth', { op: 'getAllChildrenNumber', path });
     return total.nodes - 1;
   },
@@ -136,7 +136,7 @@ export const httpClient: ShellClient = {
     const ops: { op: 'delete'; path: string }[] = [];
     return {
       delete: (path) => ops.push({ op: 'delete', path }),
-      // Only deleteall makes a multi, and it does not rely on the size of its batches.
+      // The multi may be split into several requests: its only caller, deleteall, does not need atomicity.
       async commit(options) {
         while (ops.length > 0) await call('POST /multi', { body: { ops: ops.splice(0, batchMax) } }, options?.signal);
       },

@@ -81,7 +81,7 @@ export const recipeNames = strings({
   group: ['group', '成员组'],
 });
 
-/** Caveats for the kinds that node names cannot identify with certainty. */
+/** Caveats for the recipe kinds that node names cannot identify with certainty. */
 export const doubts = strings({
   lock: [
     "kazoo's Election and Curator's LeaderSelector look exactly like a lock.",

@@ -26,7 +26,7 @@ export function parseAclLines(text: string): AclEntry[] {
 
 export function AclView({ path }: { readonly path: string }) {
   const load = useLoad((signal) => api('GET /acl', { query: { path } }, signal), [path]);
-  // No watch fires for a change of an ACL.
+  // Poll, because ACL changes trigger no watch.
   useRefresh(load.reload);
   const [edited, setEdited] = useState<NodeAcl | undefined>(undefined);
   const close = () => {

@@ -15,7 +15,7 @@ import { Table } from '../ui/table.tsx';
 import { bytesOf, guessFormat, gunzip, isJson, jsonTokens, properties, unpackedMax } from './formats.ts';
 import type { Format } from './formats.ts';
 
-/** Bytes that are shown at first. */
+/** Bytes of node data shown until the user asks for the rest. */
 const partBytes = 16 << 10;
 /** JSON with more tokens than this is not highlighted, because each token becomes a DOM element. */
 const coloredMax = 5000;

@@ -1,6 +1,6 @@
 // Line-based three-way diff and merge.
 
-/** Lines that belong together in the three texts, and who changed them. `both` is a conflict. */
+/** Corresponding lines of a three-way diff (base, theirs, mine), and who changed them. `both` is a conflict. */
 export interface Chunk {
   readonly changed: 'neither' | 'theirs' | 'mine' | 'alike' | 'both';
   readonly base: readonly string[];
@@ -8,7 +8,7 @@ export interface Chunk {
   readonly mine: readonly string[];
 }
 
-/** The table of the longest common subsequence has at most this many cells. A larger change counts as one piece. */
+/** Size limit of the longest-common-subsequence table. A change that needs more is treated as one replaced block. */
 const cellsMax = 4_000_000;
 
 /** For each line of `a`, its index in `b`; -1 for a line that `b` no longer has. */

@@ -17,7 +17,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** The format that most likely fits. */
+/** Guesses the display format of a node's data. */
 export function guessFormat({ data, encoding }: Pick<Node, 'data' | 'encoding'>): Format {
   const text = data ?? '';
   if (encoding === 'base64') return text.startsWith('H4sI') ? 'gzip' : 'hex';
@@ -33,7 +33,7 @@ export type Token = readonly [text: string, kind?: 'key' | 'string' | 'literal']
 /** Deeper levels are indented no further, so that the layout of [[[[… does not grow with the square of its length. */
 const indentMax = 20;
 
-/** Lays out valid JSON. It goes by the text and not by the parsed value, which would round large numbers and drop keys. */
+/** Pretty-prints valid JSON as tokens. Works on the text, as parsing rounds large numbers and drops duplicate keys. */
 export function jsonTokens(text: string): Token[] {
   const words = text.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:]+/g) ?? [];
   let depth = 0;

@@ -13,7 +13,7 @@ export type List = (
   query: RouteInput<'GET /tree'>['query'],
 ) => Promise<Pick<RouteOutput<'GET /tree'>, 'children' | 'offset' | 'total' | 'next'>>;
 
-/** An open node, and what is known of its children. */
+/** An expanded node of the tree view, and its loaded children. */
 export class Branch {
   /** The number of children that pass the filter; undefined until it is known. */
   total: number | undefined;
@@ -24,7 +24,7 @@ export class Branch {
   places = new Map<string, number>();
   wantedPages: readonly number[] = [0];
   isStale = true;
-  /** Requests for loading that have not been served yet. */
+  /** Number of pending requests to load this node's children. */
   due = 0;
 }
 
@@ -33,16 +33,16 @@ export interface OutlineRow {
   readonly path: string | undefined;
   readonly child?: Child | undefined;
   readonly depth: number;
-  /** The parent, the row's place among its children, and their number. */
+  /** The parent's path. The next two fields are the row's position among its siblings, and the sibling count. */
   readonly parent: string | undefined;
   readonly place: number;
   readonly siblings: number;
 }
 
 export class Outline {
-  /** Changes whenever the rows do; a component reads it to be rendered again. */
+  /** Incremented whenever the rows change, so that components that read it re-render. */
   readonly changes = signal(0);
-  /** The open nodes by path, in the order in which they were opened. Every ancestor of one is open too. */
+  /** The expanded nodes by path, in order of expansion. All their ancestors are expanded too. */
   readonly branches = new Map<string, Branch>();
   readonly #list: List;
   #selected = '/';
@@ -57,21 +57,21 @@ export class Outline {
     return 1 + this.#rowsBelow('/');
   }
 
-  /** Opens a node and its ancestors. */
+  /** Expands a node and its ancestors in the tree view. */
   open(path: string): void {
     const closed = lineage(path).filter((step) => !this.branches.has(step));
     for (const step of closed) this.branches.set(step, new Branch());
     if (closed.length > 0) this.#loadAll();
   }
 
-  /** Closes a node and all below it. */
+  /** Collapses a node and its descendants in the tree view. */
   close(path: string): void {
     for (const other of this.branches.keys())
       if (other === path || other.startsWith(joined(path, ''))) this.branches.delete(other);
     this.#changed();
   }
 
-  /** Makes sure that a node has a row, and closes the leaves that were open only because they were selected. */
+  /** Reveals a node in the tree view, and collapses leaves that were expanded only because they were selected. */
   select(path: string): void {
     this.#selected = path;
     const way = lineage(path);
@@ -88,7 +88,7 @@ export class Outline {
     this.#loadAll();
   }
 
-  /** Reads the children of one open node again, or those of all. */
+  /** Reloads the children of the expanded node at `path`, or of all expanded nodes if `path` is omitted. */
   refresh(path?: string): void {
     for (const [other, branch] of this.branches) branch.isStale ||= path === undefined || other === path;
     this.#loadAll();
@@ -180,7 +180,7 @@ export class Outline {
     const pages = new Map<number, readonly Child[]>();
     for (const page of branch.wantedPages) {
       const children = [...(known.pages.get(page) ?? [])];
-      // The server ends a page early when the names are long.
+      // One page of children may take several requests: the server returns fewer children when names are long.
       for (let isWhole = known.pages.has(page); !isWhole;) {
         const [offset, limit] = [page * pageSize + children.length, pageSize - children.length];
         const part = await this.#list({ path, filter, offset, limit, include: 'stat' });

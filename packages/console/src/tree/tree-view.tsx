@@ -1,4 +1,4 @@
-// The left half of the Tree page: the outline as a virtual list, with the keys of a tree widget.
+// The left half of the Tree page: the znode tree as a virtual list with keyboard navigation.
 
 import { baseName, parentPath } from '@corral/protocol';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -16,7 +16,7 @@ import { VirtualList } from '../ui/virtual-list.tsx';
 import { Outline } from './outline.ts';
 import type { List, OutlineRow } from './outline.ts';
 
-/** A stream allows 100 topics. Nodes expanded earlier than these, and the counts of collapsed nodes, are polled. */
+/** Most expanded nodes that get live updates (an event stream allows 100 topics). All other nodes are polled. */
 const liveBranchesMax = 90;
 const slowRefreshMs = 15_000;
 
@@ -48,7 +48,7 @@ export function TreeView({ path }: { readonly path: string }) {
   const changes = outline.changes.value;
   const range = useRef<[number, number]>([0, 0]);
   const reachedByKey = useRef<string | undefined>(undefined);
-  /** A row that the keys have moved to. It becomes the selection as soon as its name is known. */
+  /** The row reached by keyboard navigation. It becomes the selection once its node name has loaded. */
   const [target, setTarget] = useState<number | undefined>(undefined);
   const current = target ?? outline.indexOf(path);
 
@@ -97,7 +97,7 @@ export function TreeView({ path }: { readonly path: string }) {
   );
 }
 
-/** Opens or closes the selected node as the key asks, and returns the row to go to; undefined for any other key. */
+/** Handles a key press: may expand or collapse the selected node. Returns the row to select; undefined if unhandled. */
 function press(key: string, outline: Outline, path: string, current: number): number | undefined {
   const steps = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: 20, PageUp: -20, End: Infinity, Home: -Infinity };
   if (Object.hasOwn(steps, key)) return current + steps[key as keyof typeof steps];

@@ -1,4 +1,4 @@
-// A path in which every name leads to its node.
+// Breadcrumb navigation: a znode path in which every segment links to its node.
 
 import { baseName } from '@corral/protocol';
 import { lineage } from '../paths.ts';
@@ -6,7 +6,7 @@ import { linkWith } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { Safe } from './safe.tsx';
 
-/** The links set the parameter `path` of the present page. */
+/** Shows a znode path as links to its ancestors. Each link sets the current page's `path` URL parameter. */
 export function Breadcrumb({ path }: { readonly path: string }) {
   return (
     <nav class="breadcrumb" aria-label={common.path}>

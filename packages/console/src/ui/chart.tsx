@@ -12,7 +12,7 @@ import { Problem } from './states.tsx';
 export interface ChartProps {
   /** The name of the chart for screen readers. */
   readonly label: string;
-  /** Milliseconds since 1970, ascending. */
+  /** The x-axis values, in milliseconds since 1970, ascending. */
   readonly times: readonly number[];
   /** One value for each time; null leaves a gap. */
   readonly series: readonly { readonly label: string; readonly values: readonly (number | null)[] }[];

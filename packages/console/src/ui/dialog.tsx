@@ -14,7 +14,7 @@ interface DialogProps {
   readonly children: ComponentChildren;
 }
 
-/** A box above the page. The element with `autofocus`, or else the first control, gets the focus. */
+/** A modal dialog. The element with `autofocus`, or else the first control, gets the focus. */
 export function Dialog({ title, onClose, wide, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();

@@ -13,18 +13,18 @@ export function placeFilter(): { path: string | undefined; exact: boolean; sessi
   return { path: names && `/${names.join('/')}`, exact: exact === 'true', session };
 }
 
-/** The value of a `Choice`; undefined for all. */
+/** The value selected in a `Choice` filter; undefined if "all" is selected. */
 export const choiceOf = <K extends string>(param: string, options: Readonly<Record<K, string>>): K | undefined =>
   (Object.keys(options) as K[]).find((key) => key === route.value.params[param]);
 
 interface ChoiceProps {
   readonly param: string;
-  /** The text for no choice, and the name of the control. */
+  /** The control's accessible name, and the text of its "all" option. */
   readonly label: string;
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** A list from which one value or all can be chosen. */
+/** A drop-down filter that selects one value or all. */
 export function Choice({ param, label, options }: ChoiceProps) {
   return (
     <select

@@ -1,4 +1,4 @@
-// The small pieces that pages are made of. Their looks are in components.css.
+// Small layout components shared by all pages. Their styles are in components.css.
 
 import type { ComponentChildren } from 'preact';
 import { link, linkWith, route, setParams } from '../router.ts';
@@ -46,7 +46,7 @@ export function Card({ title, hint, actions, children }: SectionProps) {
   );
 }
 
-/** The meaning of a color. */
+/** The semantic color of a UI element. */
 export type Tone = 'plain' | 'accent' | 'good' | 'warn' | 'bad';
 
 /** A word in a colored pill. */
@@ -54,7 +54,7 @@ export function Badge({ tone = 'plain', children }: { readonly tone?: Tone; read
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
-/** A sentence that stands out. */
+/** A highlighted message box. */
 export function Notice({ tone = 'plain', children }: { readonly tone?: Tone; readonly children: ComponentChildren }) {
   return (
     <div class={`notice ${tone}`} role="status">
@@ -94,7 +94,7 @@ interface TabsProps {
   readonly param: string;
   /** The text of each choice, by its value. */
   readonly options: Readonly<Record<string, string>>;
-  /** The choice when the URL has none. Default: the first. */
+  /** The option selected when the URL names none. Default: the first option. */
   readonly fallback?: string;
   /** Draws a compact switch and not a row of tabs. */
   readonly small?: boolean;
@@ -139,7 +139,7 @@ export function Field({ label, children }: { readonly label: string; readonly ch
   );
 }
 
-/** A path that leads to its node on the Tree page. `text` replaces the path as the link's text. */
+/** A link to a znode on the Tree page. The link's text is `text`, by default the path. */
 export function PathLink({ path, text = path }: { readonly path: string; readonly text?: string }) {
   return (
     <a class="mono wraps" href={link('tree', { path })}>
@@ -148,7 +148,7 @@ export function PathLink({ path, text = path }: { readonly path: string; readonl
   );
 }
 
-/** A session's id, in hex, that leads to it on the Sessions page. */
+/** Shows a session id in hex, as a link to that session on the Sessions page. */
 export function SessionLink({ id }: { readonly id: string }) {
   return (
     <a class="mono" href={link('sessions', { id })}>

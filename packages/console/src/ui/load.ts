@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
-/** An answer that may not be there yet. After a failed reload, `value` is the last good one and `error` is set too. */
+/** The state of an asynchronous load. After a failed reload, `value` is the last good one and `error` is set too. */
 export interface Load<T> {
   readonly value: T | undefined;
   readonly error: unknown;
@@ -51,19 +51,19 @@ export function useLoad<T>(get: (signal: AbortSignal) => Promise<T>, inputs: rea
   return { value: load.value, error: load.error, reload: load.reload };
 }
 
-/** A part of a list. `next` is the cursor of the part after it, and absent at the end. */
+/** One page of a paginated list. `next` is the cursor of the following page, and absent on the last. */
 export interface Part<T> {
   readonly items: readonly T[];
   readonly next?: string | null | undefined;
   readonly total?: number | undefined;
 }
 
-/** A list as far as it is loaded. `more` is there while the server has more; a reload fetches as many parts as are shown. */
+/** The loaded pages of a list. `more` is set while the server has more; a reload refetches all pages shown. */
 export interface Paged<T, More = unknown> extends Load<Part<T> & More> {
   readonly more: (() => void) | undefined;
 }
 
-/** Loads a list part by part. Show it with `PagedTable`. Further fields are those of the last part. */
+/** Loads a paginated list for `PagedTable`. Extra response fields (`More`) come from the last page loaded. */
 export function usePaged<T, More = unknown>(
   get: (cursor: string | undefined, signal: AbortSignal) => Promise<Part<T> & More>,
   inputs: readonly unknown[],

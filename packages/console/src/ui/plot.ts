@@ -1,4 +1,4 @@
-// The chunk with uPlot, and the looks of all charts. Only chart.tsx loads it.
+// The lazily loaded module with uPlot and the styling of all charts. Only chart.tsx imports it.
 
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';

@@ -7,7 +7,7 @@ import { common } from '../strings/common.ts';
 /** Characters that show nothing or change their neighbors: controls, direction overrides, zero-width ones, lone surrogates. */
 const hidden = /([\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0])/gu;
 
-/** Each escape is an element. Beyond this many they are plain text, so that a megabyte of them does not stall the page. */
+/** Most escaped characters that get their own DOM element. The rest are plain text, so as not to stall the page. */
 const marksMax = 1000;
 
 function escape(character: string): string {

@@ -5,7 +5,7 @@ import { common } from '../strings/common.ts';
 import type { Load } from './load.ts';
 import { Safe } from './safe.tsx';
 
-/** Stands in for content on its way. The browser tests wait until no `aria-busy` is left. */
+/** A loading placeholder. The browser tests wait until no `aria-busy` is left. */
 export function Loading() {
   return (
     <p class="state loading" role="status" aria-busy="true">

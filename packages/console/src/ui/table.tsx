@@ -31,7 +31,7 @@ interface TableProps<T> {
   readonly keyOf?: (row: T) => string | number;
 }
 
-/** Says how much of a list is shown, and offers the rest. */
+/** Shows how many rows of a list are displayed, with a button that loads more. */
 export function Extent({ count, total, more }: ExtentProps & { readonly count: number }) {
   const shown = formatCount(count);
   const isPart = total !== undefined && total > count;
@@ -43,7 +43,7 @@ export function Extent({ count, total, more }: ExtentProps & { readonly count: n
   );
 }
 
-/** A table of rows that are at hand. Give `total` or `more` unless they are the whole list. */
+/** A table of already loaded rows. Pass `total` or `more` if the rows are only part of the list. */
 export function Table<T>(props: TableProps<T> & ExtentProps & { readonly rows: readonly T[] }) {
   const { label, columns, rows, empty, keyOf, total, more } = props;
   if (rows.length === 0 && !more && !total) return <Empty>{empty}</Empty>;

@@ -17,7 +17,7 @@ interface VirtualListProps {
   readonly row: (index: number) => ComponentChildren;
   /** The ARIA role. Default: list. */
   readonly role?: 'list' | 'tree' | 'listbox' | 'log';
-  /** The row to scroll into view when `activeId` changes, or without an id when this number changes. -1: none yet. */
+  /** Index of the row to scroll into view (-1: none) when `activeId` changes or, without one, when the index does. */
   readonly reveal?: number | undefined;
   /** The id of the element that the arrow keys are on. */
   readonly activeId?: string | undefined;
@@ -26,7 +26,7 @@ interface VirtualListProps {
   readonly onKeyDown?: (event: KeyboardEvent) => void;
 }
 
-/** Fills the height that its parent, a flex column, leaves; 24rem elsewhere. */
+/** A list that renders only its visible rows. It fills a flex-column parent, and is otherwise 24rem high. */
 export function VirtualList(props: VirtualListProps) {
   const { count, rowHeight, reveal } = props;
   const box = useRef<HTMLDivElement>(null);
@@ -45,7 +45,7 @@ export function VirtualList(props: VirtualListProps) {
     if (reveal === undefined || reveal < 0 || height === 0) return;
     const nearest = Math.min(reveal * rowHeight, Math.max(offset, (reveal + 1) * rowHeight - height));
     if (nearest === offset) return;
-    // After a jump, the rows that follow should be in view too.
+    // After a long scroll to the revealed row, also bring the rows below it into view.
     const wanted = Math.abs(nearest - offset) > 2 * rowHeight ? reveal * rowHeight - height / 3 : nearest;
     box.current!.scrollTop = wanted / speed;
     setScrolled(box.current!.scrollTop);

@@ -20,7 +20,7 @@ const topCount = 20;
 export function WatchesPage() {
   const by = chosen('by', groupings);
   const query = { by, kind: choiceOf('kind', kinds), ...placeFilter() };
-  // Each answer takes a pass over all watches, so the page asks again only when the user does.
+  // Each request makes the server scan all watches, so the list reloads only on user action.
   const list = usePaged(
     (cursor, signal) => api('GET /watches', { query: { ...query, cursor } }, signal),
     Object.values(query),

@@ -106,7 +106,7 @@ type Nothing = Readonly<Record<string, never>>;
 
 /** Responses by command name. Each also has `command` and `error`, and only those if `error` is not null. */
 export type AdminAnswers = {
-  /** Corral-only command. */
+  /** Corral-only command: accepts a configuration version that an unknown server announces. */
   readonly accept_config: { readonly server_id: number };
   readonly configuration: {
     readonly client_port: number;
@@ -121,7 +121,9 @@ export type AdminAnswers = {
   };
   readonly connection_stat_reset: Nothing;
   readonly connections: Connections;
-  /** Not in Apache. `prepare` and `decide` are null when this server did not see them. */
+  /**
+   * Corral-only command: how a transaction was committed. `prepare` and `decide` are null if not seen by this server.
+   */
   readonly decision: {
     readonly zxid: string;
     readonly asked_server: number;
@@ -144,7 +146,7 @@ export type AdminAnswers = {
     readonly digests: readonly { readonly zxid: number; readonly digest: Long; readonly digest_version: number }[];
   };
   readonly initial_configuration: { readonly initial_configuration: string };
-  /** Corral-only command. */
+  /** Corral-only command: lets a server without data vote in a new ensemble. */
   readonly initialize: { readonly server_id: number };
   readonly is_read_only: { readonly read_only: boolean };
   /** Time in seconds since 1970; -1 before the first snapshot. */
@@ -183,7 +185,7 @@ export type AdminAnswers = {
   readonly session: { readonly view: { readonly server: number } };
   /** Not in Apache: the current limits in requests per second. */
   readonly set_budgets: { readonly per_address: number; readonly per_identity: number };
-  /** Not in Apache. `server_id` is 0 at a standalone server. */
+  /** Corral-only command: changes settings at runtime. `server_id` is 0 on a standalone server. */
   readonly set_settings: {
     readonly server_id: number;
     readonly changes: readonly AdminSettingChange[];

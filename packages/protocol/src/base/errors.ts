@@ -11,7 +11,7 @@ interface ErrorRow {
   readonly meaning: string;
 }
 
-/** Key: the name that Java's KeeperException.Code gives it, in the CamelCase of its exception. */
+/** ZooKeeper's error codes, keyed by the name of the Java exception: `NoNode` for NoNodeException. */
 export const errorTable = {
   Ok: { code: 0, meaning: 'success' },
   SystemError: { code: -1, meaning: 'range marker, never sent' },

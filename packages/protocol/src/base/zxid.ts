@@ -8,7 +8,7 @@ export type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 
 export type Zxid = Brand<number, 'Zxid'>;
 export type Epoch = Brand<number, 'Epoch'>;
-/** 64 bits, the server's number in the top byte; never a JavaScript number. */
+/** A session id: 64 bits, with the server id in the top byte. Too large for a JavaScript number. */
 export type SessionId = Brand<bigint, 'SessionId'>;
 
 const twoTo32 = 4294967296;

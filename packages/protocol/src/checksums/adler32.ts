@@ -2,7 +2,7 @@
 // snapshots are summed in chunks, and log records in place.
 
 const modulus = 65521;
-/** Longest run for which both 32-bit sums stay below 2^31, so that the engine keeps them in integer registers. */
+/** Most bytes to add between modulo reductions: both sums stay below 2^31, so V8 keeps them as integers. */
 const runBytes = 3776;
 /** Sixteen words, so that the second-order sums of a block still fit 16 bits. */
 const blockBytes = 64;

@@ -3,7 +3,7 @@
 
 const polynomial = 0xedb88320;
 
-/** Table k at [256k, 256k + 256): the effect of a byte that is followed by k more. */
+/** Slicing-by-8 lookup tables. Table k, at [256k, 256k + 256), gives the CRC of a byte followed by k zero bytes. */
 const tables = buildTables();
 
 function buildTables(): Int32Array {

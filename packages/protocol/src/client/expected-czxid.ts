@@ -1,7 +1,7 @@
 // Corral's extension of setData, setACL and delete: the czxid that the node must have. A version alone does not detect
 // that a node was deleted and recreated.
 //
-// The field follows the request's record. Learners forward it, ZooKeeper ignores it, and no transaction contains it.
+// The czxid follows the request's record. Learners forward it, ZooKeeper ignores it, and no transaction contains it.
 
 import type { JuteReader } from '../jute/reader.ts';
 import type { JuteWriter } from '../jute/writer.ts';

@@ -102,7 +102,7 @@ export const opNames = Object.keys(ops) as OpName[];
 const namesByCode = new Map<number, OpName>(opNames.map((name) => [ops[name].code, name]));
 export const opName = (code: number): OpName | undefined => namesByCode.get(code);
 
-/** Transaction type that only the log knows: a write that failed. */
+/** The transaction type of a failed write. It is not an opcode that clients send. */
 export const errorTxnType = -1;
 
 /** Reserved xids. */
@@ -116,7 +116,7 @@ export const eventTypes = {
   nodeChildrenChanged: 4,
 } as const;
 export type EventType = 1 | 2 | 3 | 4;
-/** The only state that servers put in an event. */
+/** KeeperState.SyncConnected, the only state that servers send in a watch event. */
 export const syncConnected = 3;
 
 /** Kinds of watch for removeWatches and checkWatches. */

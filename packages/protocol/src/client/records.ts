@@ -21,7 +21,7 @@ const statFields = record({
   numChildren: int,
   pzxid: long,
 });
-/** 68 bytes. Zxids and the owner are exact; times are milliseconds of wall clock. */
+/** The Stat codec (68 bytes). Zxids and ephemeralOwner keep all 64 bits; times are wall-clock milliseconds. */
 export const statRecord: typeof statFields = {
   ...statFields,
   // Unrolled, because nearly every reply has a Stat, and the generic field loop dominated decoding.

@@ -4,14 +4,14 @@
 // appends it to its ConnectResponse, and only then may the client send a context frame: a request with `opcode`, the xid of
 // the request that follows, and a W3C traceparent as its text. That frame has no reply and never leaves the server.
 
-/** Wire constants of the extension. */
+/** Wire constants of the trace-context extension of the client protocol. */
 export const traceContext = {
   /** Magic number that announces tracing in the connect handshake: ASCII "otl1". */
   mark: 0x6f746c31,
   opcode: 0x6f74,
   /**
-   * A request that follows a context has an xid from here up to 2^31 - 1. The xid is part of the transaction, so every
-   * member learns that the write is traced, whatever the leader is.
+   * Traced requests use xids from this value to 2^31 - 1. The xid is part of the transaction, so every member learns
+   * that the write is traced, even under an Apache leader.
    */
   firstXid: 0x7ff00000,
 } as const;

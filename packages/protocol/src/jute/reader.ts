@@ -80,7 +80,7 @@ export class JuteReader {
     return high * twoTo32 + (this.int() >>> 0);
   }
 
-  /** A length that is -1 (null) or covered by the bytes that follow. */
+  /** Reads a field's length prefix. Throws unless it is -1 (null) or that many bytes follow. */
   #length(): number {
     const length = this.int();
     if (length === -1) return -1;

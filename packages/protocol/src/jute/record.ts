@@ -12,7 +12,7 @@ export type Infer<C> = C extends Codec<infer T> ? T : never;
 
 export const bool: Codec<boolean> = { read: (r) => r.bool(), write: (w, v) => w.bool(v) };
 export const int: Codec<number> = { read: (r) => r.int(), write: (w, v) => w.int(v) };
-/** Exact 64 bits. */
+/** A 64-bit integer as a bigint, so that no precision is lost. */
 export const long: Codec<bigint> = { read: (r) => r.long(), write: (w, v) => w.long(v) };
 /** 64 bits held in a number: milliseconds and zxids. */
 export const longNumber: Codec<number> = { read: (r) => r.longNumber(), write: (w, v) => w.longNumber(v) };

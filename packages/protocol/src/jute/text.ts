@@ -7,7 +7,7 @@ interface Encoder {
 interface Decoder {
   decode(bytes: Uint8Array): string;
 }
-// The only two platform objects the pure packages use: present in browsers and in Node alike.
+// TextEncoder and TextDecoder exist in browsers and Node. The portable packages use no other platform globals.
 declare const TextEncoder: new () => Encoder;
 declare const TextDecoder: new (label: string, options: { ignoreBOM: boolean }) => Decoder;
 

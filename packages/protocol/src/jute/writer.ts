@@ -34,7 +34,7 @@ export class JuteWriter {
     return this.bytes.subarray(0, this.length);
   }
 
-  /** The bytes so far, as a copy. */
+  /** Returns a copy of the bytes written so far. */
   toBytes(): Uint8Array {
     return this.bytes.slice(0, this.length);
   }
@@ -43,7 +43,7 @@ export class JuteWriter {
     this.length = 0;
   }
 
-  /** Hands the written bytes over and starts again with a new buffer of the given capacity. */
+  /** Returns the written bytes without copying, and starts a new buffer of the given capacity. */
   detach(capacity: number = this.bytes.length): Uint8Array {
     const bytes = this.view();
     this.#renew(capacity);
@@ -61,7 +61,7 @@ export class JuteWriter {
     return this.take();
   }
 
-  /** Hands the written bytes over and continues after them in the same buffer. */
+  /** Returns the written bytes without copying. Later writes continue after them in the same buffer. */
   take(): Uint8Array {
     const bytes = this.view();
     this.bytes = this.bytes.subarray(this.length);
@@ -110,7 +110,7 @@ export class JuteWriter {
 
   /** Overwrites four bytes at an earlier position. */
   setInt(at: number, value: number): void {
-    // The same bytes as setInt32, which Node 24 does not inline here.
+    // setUint32 writes the same bytes as setInt32, which Node 24 does not inline here.
     this.#numbers.setUint32(this.#base + at, value);
   }
 
@@ -127,7 +127,7 @@ export class JuteWriter {
   /** Overwrites eight bytes at an earlier position. */
   setLongNumber(at: number, value: number): void {
     this.setInt(at, Math.floor(value / twoTo32));
-    this.setInt(at + 4, value); // keeps the low half
+    this.setInt(at + 4, value); // setInt truncates to the low 32 bits
   }
 
   text(value: string | null): void {
@@ -151,7 +151,7 @@ export class JuteWriter {
     this.raw(value);
   }
 
-  /** Bytes without a length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
     this.reserve(value.length);
     const length = value.length;

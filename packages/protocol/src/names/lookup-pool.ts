@@ -32,7 +32,7 @@ export class LookupPool {
     this.isIsolated = Number(node.env['UV_THREADPOOL_SIZE']) < 2;
   }
 
-  /** The caller runs at most one lookup per name. */
+  /** Resolves a host name. The caller must not start concurrent lookups of one name. */
   lookup(name: string, done: NameCallback): void {
     if (this.#local === 'slow' || (this.isIsolated && name !== 'localhost')) this.#inChild(name, done);
     else if (this.#local === 'busy') this.#queue.set(name, done);

@@ -35,7 +35,7 @@ export class LookupProcess {
     this.#node = node;
     const args = [...command.slice(1), builtin(node, 'dns').getDefaultResultOrder()];
     this.#child = builtin(node, 'child_process').spawn(command[0], args, {
-      // libuv gives lookups half of its threads. NODE_OPTIONS may load the application's own code.
+      // libuv uses only half of its threads for lookups. Clear NODE_OPTIONS, which could preload application code.
       env: { ...node.env, UV_THREADPOOL_SIZE: String(2 * lookupsMax), NODE_OPTIONS: undefined },
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       detached: true,

@@ -49,7 +49,7 @@ interface Modules {
 export const builtin = <K extends keyof Modules>(node: NodeProcess, id: K): Modules[K] =>
   node.getBuiltinModule(`node:${id}`) as Modules[K];
 
-/** A timer that lets the process exit. After a stall of the event loop, answers that have arrived can still cancel it. */
+/** Starts an unref'd timer. After an event loop stall, DNS answers that arrived meanwhile can still cancel it. */
 export function after(node: NodeProcess, ms: number, task: () => void): () => void {
   const timers = builtin(node, 'timers');
   let isCancelled = false;

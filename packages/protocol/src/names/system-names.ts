@@ -45,7 +45,7 @@ export class SystemNames {
       else if (all === true) done(null, found);
       else done(null, found[0].address, found[0].family);
     };
-    // Sockets expect the answer after the call has returned.
+    // Sockets expect the lookup callback to be called asynchronously.
     builtin(this.#node, 'timers').setImmediate(() => this.resolve(host, answered, (error) => done(error, [])));
   };
 }

@@ -28,7 +28,7 @@ export class PathSet {
     return this.#members.size;
   }
 
-  /** A path that is added several times has to be deleted as often. */
+  /** Adds a path. Paths are reference-counted: each `add` needs its own `delete`. */
   add(path: string): void {
     const member = this.#members.get(path);
     if (member !== undefined) member.count++;

@@ -20,7 +20,7 @@ function elementProblem(path: string): string | undefined {
     const unit = at === path.length ? slash : path.charCodeAt(at);
     if (unit === slash) {
       const length = at - elementStart;
-      if (length === 0) return `empty element at ${at}`;
+      if (length === 0) return `empty element at index ${at}`;
       const dots = length <= 2 && path.charCodeAt(elementStart) === dot && path.charCodeAt(at - 1) === dot;
       if (dots) return 'relative elements (. and ..) are not allowed';
       elementStart = at + 1;
@@ -29,7 +29,7 @@ function elementProblem(path: string): string | undefined {
   return undefined;
 }
 
-/** Control characters, surrogates, private use and the specials at the end of the plane. */
+/** True for UTF-16 units that znode paths forbid: control characters, surrogates, private use and specials. */
 function isForbidden(unit: number): boolean {
   if (unit < 0x80) return unit < 0x20 || unit === 0x7f;
   return unit <= 0x9f || (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0;
@@ -46,7 +46,7 @@ export function parentPath(path: string): string {
 /** The last element of a path: `b` for `/a/b`. */
 export const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** Ten digits, or a minus sign and ten digits once the counter has wrapped. */
+/** A sequential node's suffix: ten digits, or a minus sign and ten digits once the counter has wrapped. */
 export function sequenceSuffix(counter: number): string {
   const digits = String(Math.abs(counter));
   return counter < 0 ? `-${digits.padStart(9, '0')}` : digits.padStart(10, '0');

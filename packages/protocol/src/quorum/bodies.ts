@@ -111,7 +111,7 @@ export function writeRevalidateRequest(out: JuteWriter, { session, timeoutMs }: 
   out.int(timeoutMs);
 }
 
-/** revalidate, answered by the leader. */
+/** The leader's reply to a learner's REVALIDATE packet. */
 export interface RevalidateReply {
   readonly session: SessionId;
   readonly valid: boolean;
@@ -156,10 +156,10 @@ export function writeTouches(out: JuteWriter, touches: Iterable<Touch>): void {
 /** request: a client's write or sync, forwarded by a learner. */
 export interface ForwardedRequest {
   readonly session: SessionId;
-  /** The client's xid; 0 where the server itself asks. */
+  /** The client's xid; 0 for a request that the server generates itself. */
   readonly cxid: number;
   readonly opcode: number;
-  /** The client's request without its header, unchanged. A view when read. */
+  /** The client's request without its header, unchanged. After reading, it shares the packet's memory. */
   readonly body: Uint8Array;
 }
 
@@ -205,11 +205,11 @@ export function writeInformAndActivate(out: JuteWriter, { designatedLeader, txn 
 export interface HandOver {
   /** Leader of the next epoch. */
   readonly successor: number;
-  /** Id of the owning server, by session. Empty except in the successor's packet. */
+  /** The server id that owns each session. Empty except in the handover packet sent to the next leader. */
   readonly owners: ReadonlyMap<SessionId, number>;
 }
 
-/** Undefined for the first, empty packet, which only asks the learner to hold requests. */
+/** Reads a handOver packet. Undefined for the first, empty one, which only asks the learner to hold requests. */
 export function readHandOver(data: Uint8Array | null): HandOver | undefined {
   if (data === null || data.length === 0) return undefined;
   const r = open(data, 8, 'handOver');

@@ -2,7 +2,7 @@
 //
 // host:quorumPort:electionPort[:role][|host:quorumPort:electionPort...][;[clientHost:]clientPort]
 //
-// The same text appears in configuration files, /zookeeper/config, NEWLEADER and election notifications.
+// This syntax is used in configuration files, /zookeeper/config, NEWLEADER and election notifications.
 
 import { bracketed, portOf, splitAtColons } from './host-port.ts';
 import type { HostPort } from './host-port.ts';
@@ -21,7 +21,7 @@ export type MemberRole = 'participant' | 'observer';
 
 export interface Member {
   readonly sid: number;
-  /** At least one. Several need multiAddress support on the servers. */
+  /** The member's quorum and election addresses: at least one. Several need multiAddress support on the servers. */
   readonly addresses: readonly MemberAddress[];
   readonly role: MemberRole;
   /** The client address; absent if it is only in the member's static configuration. */
@@ -57,7 +57,7 @@ export function formatMember({ addresses, role, client }: Member): string {
 /** Compares by code unit, so that the order does not depend on the locale. */
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Java's split: separators at the end do not count. */
+/** Splits like Java's String.split, which drops trailing empty strings. */
 export function splitList(text: string, separator: string): string[] {
   const items = text.split(separator);
   while (items.length > 1 && items.at(-1)!.trim() === '') items.pop();

@@ -92,7 +92,8 @@ function parseAddresses(text: string): HostPort[] {
   for (const part of text.split('|')) {
     const [host, portText, ...more] = splitAtColons(part) ?? [''];
     const port = portOf(portText, 0);
-    if (host === '' || port === undefined || more.length > 0) throw new ProtocolError('malformed election address');
+    if (host === '' || port === undefined || more.length > 0)
+      throw new ProtocolError('malformed election address: expected host:port');
     if (!isWildcard(host)) addresses.push({ host, port });
   }
   return addresses;
@@ -185,7 +186,7 @@ function readStateIndex(r: JuteReader): number {
 function readRound(r: JuteReader): number {
   const round = r.longNumber();
   if (!Number.isSafeInteger(round) || round < ballotNone)
-    throw new ProtocolError(`election round out of range: ${round}`);
+    throw new ProtocolError(`election round out of range in a peer's vote: ${round}`);
   return round;
 }
 

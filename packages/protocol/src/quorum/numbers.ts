@@ -14,7 +14,8 @@ const smallestHigh = -0x80000000;
 /** Reads a 64-bit server id. Rejects one that is negative or above 2^53, which no configuration can contain. */
 export function readServerId(from: JuteReader): number {
   const id = from.longNumber();
-  if (!Number.isSafeInteger(id) || id < 0) throw new ProtocolError(`impossible server id ${id}`);
+  if (!Number.isSafeInteger(id) || id < 0)
+    throw new ProtocolError(`impossible server id ${id}: expected 0 to 2^53 - 1`);
   return id;
 }
 
@@ -23,10 +24,11 @@ export function isWireZxid(high: number, low: number): boolean {
   return (high >= 0 && high <= epochMax) || (high === -1 && low === -1);
 }
 
-/** A zxid, or -1 where the sender has none. */
+/** Reads a zxid, which is -1 if the sender has none. */
 export function readZxid(from: JuteReader): Zxid {
   const value = from.longNumber();
-  if (!isSafeZxid(value) && value !== zxidNone) throw new ProtocolError(`zxid out of range: ${value}`);
+  if (!isSafeZxid(value) && value !== zxidNone)
+    throw new ProtocolError(`zxid out of range in a peer's message: ${value}`);
   return value as Zxid;
 }
 

@@ -16,7 +16,7 @@ export const packetTypes = {
   request: 1,
   /** leader to follower: a transaction to log and acknowledge */
   proposal: 2,
-  /** learner to leader: logged up to here; also answers newLeader and upToDate */
+  /** learner to leader: has logged everything up to this zxid; also answers newLeader and upToDate */
   ack: 3,
   /** leader to follower: the proposal with this zxid may be applied */
   commit: 4,
@@ -24,7 +24,7 @@ export const packetTypes = {
   ping: 5,
   /** learner asks whether a session that moved to it is alive, leader answers */
   revalidate: 6,
-  /** leader to learner: the oldest sync asked for on this connection is answered */
+  /** leader to learner: completes the learner's oldest pending sync request */
   sync: 7,
   /** leader to observer: a committed transaction */
   inform: 8,
@@ -87,7 +87,7 @@ export interface QuorumPacket {
   readonly authinfo: readonly Id[] | null;
 }
 
-/** Type, zxid and the length of the data. */
+/** Size of a packet's header: type, zxid and data length. */
 const headBytes = 16;
 /** Minimum size of an identity: two empty strings. */
 const idBytesMin = 8;
@@ -142,14 +142,14 @@ export class PacketReader {
   #chunk: Uint8Array = noBytes;
   #at = 0;
   #end = 0;
-  /** The beginning of a packet that is not complete yet; it comes before the chunk. */
+  /** The bytes of an incomplete packet, carried over from previous chunks. */
   #carry: Uint8Array = noBytes;
   #carryAt = 0;
   #carryEnd = 0;
   /** Minimum length of the current packet according to the lengths read so far. Those bytes are not scanned again. */
   #wanted = headBytes;
   #part: 'head' | 'ids' | 'strings' | 'rest' = 'head';
-  /** Strings of authinfo whose length has not been seen. */
+  /** Number of authinfo strings whose length prefix has not been scanned yet. */
   #strings = 0;
 
   constructor(fieldBytesMax: number = limits.fieldBytesMax) {
@@ -192,7 +192,7 @@ export class PacketReader {
     return undefined;
   }
 
-  /** Hands out a copy of the bytes that were not read, and forgets them. */
+  /** Returns a copy of the unread bytes, and removes them from the reader. */
   takeRest(): Uint8Array {
     this.#gather(this.#end - this.#at);
     const rest = copyBytes(this.#carry, this.#carryAt, this.#carryEnd);
@@ -206,7 +206,7 @@ export class PacketReader {
     this.#part = 'head';
   }
 
-  /** Moves bytes from the chunk to the carry buffer. */
+  /** Copies `count` bytes from the received chunk to the buffer that assembles a packet split across chunks. */
   #gather(count: number): void {
     if (count === 0) return;
     this.#makeRoom(count);

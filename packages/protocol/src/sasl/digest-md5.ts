@@ -68,7 +68,7 @@ export function digestInitiator(
   };
 }
 
-/** The server's side. It allows one attempt: `nonce` must be unguessable and new for every exchange. */
+/** The server's side of DIGEST-MD5, for one attempt: `nonce` must be unguessable and new for every exchange. */
 export function digestAcceptor(
   { realm, uri }: SaslService,
   secretOf: (user: string) => Uint8Array | undefined,
@@ -86,7 +86,8 @@ export function digestAcceptor(
     // An authzid other than the user would be impersonation.
     if (user === undefined || cnonce === undefined || (authzid ?? user) !== user) return failed;
     const secret = secretOf(user);
-    // The proof covers this side's realm, URI and nonce, whatever the client names. An unknown user takes the same time.
+    // Verify with the server's realm, URI and nonce, not the client's. A dummy secret keeps timing equal for unknown
+    // users.
     const proofs = proofsOf(secret ?? new Uint8Array(16), uri, nonce, cnonce, authzid);
     if (!sameSecret(encodeText(proofs.client), encodeText(answer.get('response') ?? '')) || secret === undefined)
       return failed;
@@ -107,12 +108,12 @@ function proofsOf(
   return { client: proof('AUTHENTICATE'), server: proof('') };
 }
 
-/** `name=value` and `name="quoted \" value"`, separated by commas. */
+/** Parses a token's comma-separated directives: `name=value` or `name="quoted \" value"`. */
 function parse(token: Uint8Array): Map<string, string> {
   const directive = /\s*([a-z-]+)\s*=(?:\s*"((?:[^"\\]|\\.)*)"\s*|([^",]*))(?:,|$)/giy;
   const found = new Map<string, string>();
   for (const [, name, quote, plain] of decodeText(token, 0, token.length).matchAll(directive)) {
-    // Of several realms the first one counts.
+    // If a directive such as `realm` is repeated, the first value wins.
     if (!found.has(name)) found.set(name, quote === undefined ? plain.trim() : quote.replace(/\\(.)/g, '$1'));
   }
   return found;

@@ -21,7 +21,7 @@ export function md5(message: Uint8Array): Uint8Array {
 
 type Words = readonly [number, number, number, number];
 
-/** A one bit, zeros, and the length in bits, up to a whole number of blocks. */
+/** MD5 padding: appends a one bit, zeros, and the length in bits, up to a whole number of blocks. */
 function pad(message: Uint8Array): Uint8Array<ArrayBuffer> {
   const padded = new Uint8Array(Math.ceil((message.length + 9) / blockBytes) * blockBytes);
   padded.set(message);

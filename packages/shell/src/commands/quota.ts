@@ -1,4 +1,4 @@
-// Quotas, in zkCli's words: setquota, listquota, delquota.
+// zkCli's quota commands: setquota, listquota, delquota.
 
 import { systemPaths } from '@corral/protocol';
 import {
@@ -17,7 +17,7 @@ import type { Call, ShellCommand } from './command.ts';
 import type { OptionGroup, OptionTable } from '../text/options.ts';
 import { ShellError } from '../text/shell-error.ts';
 
-/** Options, and the field that each sets. */
+/** Maps each quota option letter to the quota field that it sets. */
 const fields = { n: 'count', b: 'bytes', N: 'countHardLimit', B: 'byteHardLimit' } as const;
 type Letter = keyof typeof fields;
 const letters = Object.keys(fields) as Letter[];

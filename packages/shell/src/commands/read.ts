@@ -8,7 +8,7 @@ import { ShellError, errorLine } from '../text/shell-error.ts';
 import { aclLines, hexDump, statLines } from '../text/formats.ts';
 import type { ShellClient } from '../session/link.ts';
 
-/** The path of `[-w] path`, or of the old form `path watch`. */
+/** Parses the path and watch flag from `[-w] path`, or from the deprecated form `path watch`. */
 function watchedPath(call: Call, name: string, now: string): { path: string; watch: boolean } {
   const [path, ...more] = call.given.words;
   if (more.length > 0) deprecated(call, name, 'path [watch]', now);

@@ -3,7 +3,7 @@
 import { shellCommands } from '../commands/index.ts';
 import type { Link } from '../session/link.ts';
 
-/** Matches, and the part of the line that they replace. */
+/** Returns the tab completions for `line`, and the part of the line that they replace. */
 export async function complete(line: string, link: Link): Promise<[string[], string]> {
   const word = /\S*$/.exec(line)![0];
   const names = shellCommands.map(({ name }) => name);

@@ -69,7 +69,7 @@ export class Shell<L extends Link = Link> {
     try {
       await this.#run(words);
     } catch (error) {
-      // A bad address, or invalid data from the server: the shell continues.
+      // Report other errors, such as a bad address or invalid data from the server, and keep the shell running.
       if (!(error instanceof Error)) throw error;
       this.#err(error.message);
       this.#exitCode = error instanceof ShellError ? error.exitCode : 1;
@@ -134,7 +134,7 @@ export class Shell<L extends Link = Link> {
         this.#link = this.#connect(args[0] ?? this.#link.server);
         return;
       default:
-        throw new Error(`${name} is not a command of the shell itself`);
+        throw new Error(`${name} is not a built-in shell command`);
     }
   }
 

@@ -26,7 +26,7 @@ export function parseQuota(text: string): Quota {
   };
 }
 
-/** Older servers read only `count` and `bytes`. */
+/** Formats the data of a quota node. Servers before ZooKeeper 3.7 read only `count` and `bytes`. */
 export const quotaText = ({ count, bytes, byteHardLimit, countHardLimit }: Quota): string =>
   `count=${count},bytes=${bytes}=;byteHardLimit=${byteHardLimit};countHardLimit=${countHardLimit}`;
 
@@ -35,7 +35,7 @@ const ifThere = <T>(answer: Promise<T>): Promise<T | null> =>
     error instanceof Error && 'code' in error && error.code === 'NoNode' ? null : Promise.reject(error),
   );
 
-/** Limits and usage; null without a quota. */
+/** Reads the quota limits and usage of `path`; null if it has no quota. */
 export async function readQuota(client: ShellClient, path: string, call: CallOptions) {
   const limits = await ifThere(client.getText(limitsPath(path), call));
   if (limits === null) return null;
@@ -64,7 +64,7 @@ async function quotaBelow(client: ShellClient, top: string, call: CallOptions): 
   return null;
 }
 
-/** Changes some limits and leaves the others as they are; resolves to all of them. */
+/** Updates the given quota limits of a path and keeps the rest. Resolves to the complete new limits. */
 export async function changeQuota(
   client: ShellClient,
   path: string,

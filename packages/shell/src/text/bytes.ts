@@ -5,7 +5,7 @@ export const hex = (value: bigint): string => `0x${BigInt.asUintN(64, value).toS
 
 export const utf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 
-/** Invalid sequences become U+FFFD; a byte order mark stays. */
+/** Decodes UTF-8. Invalid sequences become U+FFFD; a byte order mark is kept. */
 export const textOf = (bytes: Uint8Array): string => new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
 
 export const toBase64 = (bytes: Uint8Array): string =>

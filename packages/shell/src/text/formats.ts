@@ -82,7 +82,7 @@ function parsePerms(letters: string, report: (line: string) => void): number {
 const rowBytes = 16;
 const rule = '+--------+-------------------------------------------------+----------------+';
 
-/** Bytes as a table of sixteen columns; nothing for no bytes. */
+/** Formats bytes as a hex dump with sixteen bytes per row. Empty input gives an empty string. */
 export function hexDump(bytes: Uint8Array): string {
   if (bytes.length === 0) return '';
   const columns = Array.from({ length: rowBytes }, (_, at) => `  ${at.toString(16)}`).join('');
@@ -119,7 +119,7 @@ function elementError(path: string): string | undefined {
   return undefined;
 }
 
-/** Control characters, surrogates, private use and the specials at the end of the plane. */
+/** True for UTF-16 units that znode paths forbid: control characters, surrogates, private use and specials. */
 function isForbidden(unit: number): boolean {
   return unit < 0x20 || (unit >= 0x7f && unit <= 0x9f) || (unit >= 0xd800 && unit <= 0xf8ff) || unit >= 0xfff0;
 }

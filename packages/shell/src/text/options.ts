@@ -17,7 +17,7 @@ export interface Parsed {
   /** The positional arguments. */
   readonly words: readonly string[];
   has(name: string): boolean;
-  /** The value that was given first. */
+  /** The value of the option's first occurrence on the command line. */
   value(name: string): string | undefined;
   values(name: string): readonly string[];
 }

@@ -29,7 +29,7 @@ const options: TypeDocOptions & PluginOptions = {
   parametersFormat: 'table',
 };
 
-/** The entry points of a package. The client's main one includes all of `core`. */
+/** Lists a package's entry points. The client's `core` is omitted, because its main entry point re-exports it. */
 function entriesOf(root: string, name: string) {
   const dir = join(root, 'packages', name);
   const { exports } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8')) as {

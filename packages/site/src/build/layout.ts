@@ -11,7 +11,7 @@ export interface Page {
   /** The English source file, or `explorerSource`. */
   readonly source: string;
   readonly language: Language;
-  /** Differs from `language` for documents without a Chinese translation. */
+  /** The document's language. It differs from the UI's `language` if the document has no Chinese translation. */
   readonly contentLanguage: Language;
   readonly html: string;
   readonly headings: readonly Heading[];

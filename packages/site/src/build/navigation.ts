@@ -9,7 +9,7 @@ import { englishOf, isFile, sourceIn, targetOf } from './places.ts';
 
 export interface MenuGroup {
   readonly title: string;
-  /** `source` is the English file. */
+  /** Navigation links. `source` is the path of the document's English version. */
   readonly entries: readonly { readonly source: string; readonly title: string }[];
 }
 

@@ -7,7 +7,7 @@ import { pageOf, urlBetween } from './places.ts';
 const movedTo = (directory: string, names: string): [string, string][] =>
   names.split(' ').map((name) => [name, `${directory}/${name}`]);
 
-/** The current page by former name, both relative to docs/guide. */
+/** Maps the former name of a moved page to its current one, both relative to docs/guide. */
 export const movedPages: ReadonlyMap<string, string> = new Map([
   ...movedTo('concepts', 'znode session watch majority write-path paxos-and-zab explorer simulation comparison'),
   ...movedTo('develop', 'client lock election queue barriers membership naming shared-config'),

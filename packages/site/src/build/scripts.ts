@@ -43,7 +43,7 @@ async function bundle(directory: string, entry: string, name: string): Promise<F
     build: {
       write: false,
       target: 'es2023',
-      // Examples print the names of errors and classes.
+      // Keep class names in the minified runner bundle, because examples print the names of errors and classes.
       rolldownOptions: { output: { keepNames: name === 'runner' } },
       lib: {
         entry: join(directory, 'src/browser', entry),

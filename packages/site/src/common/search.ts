@@ -10,11 +10,11 @@ export interface Section {
   readonly page: string;
   readonly heading: string;
   readonly text: string;
-  /** Weight of its matches: the guide comes before the reference. */
+  /** Ranking factor for matches in this section: the guide ranks above the reference. */
   readonly weight: number;
 }
 
-/** Runs of Chinese characters, and words of all other scripts. */
+/** Splits text into runs of Chinese characters, and words in other scripts. */
 const runsOf = (text: string): string[] => text.match(/\p{sc=Han}+|(?:(?!\p{sc=Han})[\p{L}\p{N}])+/gu) ?? [];
 const isChinese = (run: string): boolean => /^\p{sc=Han}/u.test(run);
 const pairsOf = (run: string): string[] => Array.from(run, (_, at) => run.slice(at, at + 2));

@@ -9,10 +9,10 @@ import type { Row } from '../../strings/table.ts';
 export type Words = Row<string>;
 
 export interface Step {
-  /** Describes the current picture and the next step. */
+  /** Lesson text that explains the simulation's current state and the next step. */
   readonly text: Words;
   readonly button: Words;
-  /** The statements that the button carries out. */
+  /** The scenario statements that run when the user starts this lesson step. */
   readonly does: string;
 }
 
@@ -23,7 +23,7 @@ export interface Lesson {
   /** Setup statements, which run before the lesson is shown. */
   readonly start: string;
   readonly steps: readonly Step[];
-  /** The text after the last step. */
+  /** The text shown after the lesson's last step. */
   readonly close: Words;
 }
 

@@ -1,6 +1,6 @@
 // Hex notation for bytes in tests.
 
-/** Hex with any spaces between the digits. */
+/** Decodes hex digits to bytes, ignoring spaces. */
 export function fromHex(hex: string): Uint8Array {
   const digits = hex.replaceAll(/\s/g, '');
   return Uint8Array.from({ length: digits.length / 2 }, (_, i) => Number.parseInt(digits.slice(2 * i, 2 * i + 2), 16));

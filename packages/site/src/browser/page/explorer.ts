@@ -3,7 +3,7 @@
 
 import { element, language, load } from './page.ts';
 
-/** The global of the console's `explorer.js`. */
+/** The global object that the console's `explorer.js` script defines. */
 interface Explorer {
   mountExplorer(
     host: HTMLElement,

@@ -50,7 +50,7 @@ export function offerSearch(button: HTMLElement): void {
 
 /** Arrows move between the input and the results; Enter in the input opens the first result. */
 function navigateResults(event: KeyboardEvent, stops: readonly HTMLElement[]): void {
-  // An input method for Chinese uses the same keys.
+  // Ignore keys during IME composition (Chinese input, for example), which also uses the arrows and Enter.
   if (event.isComposing) return;
   const at = stops.indexOf(event.target as HTMLElement);
   if (event.key === 'ArrowDown') stops[at + 1]?.focus();

@@ -23,7 +23,7 @@ function print(...values: unknown[]): void {
   send(isSilenced ? { kind: 'tooMuch' } : { kind: 'printed', text });
 }
 
-/** Omits the stack, which points into the bundle and not the example. */
+/** Reports an error of the example without its stack trace, which points into the bundle, not the example. */
 function fail(error: unknown): void {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : format(error);
   send({ kind: 'failed', text: text.slice(0, charactersMax) });
