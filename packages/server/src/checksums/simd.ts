@@ -60,7 +60,7 @@ function divideCode(): Code {
   return forEachVector(v128.store(at, inputAt, folded(v128.load(at, inputAt), at)));
 }
 
-/** Folds the input, which must be followed by zeros, into the tail. */
+/** CRC-32 kernel. Folds the input, which must be followed by zeros, into the copy of its last bytes at address 0. */
 function remainderCode(): Code {
   const end = get(locals.length);
   const one = (at: number): Code => v128.store(int(0), at, folded(v128.load(int(0), at), add(end, int(at))));
@@ -73,7 +73,7 @@ function adler32With({ memory, sum }: Kernels): Checksum {
   const result = (at: number): number => lane(at) + lane(at + 4) + lane(at + 8) + lane(at + 12);
   const reduced = (value: number): number => value - Math.floor(value / modulus) * modulus;
   return (bytes, seed) => {
-    // Leading zeros change none of the sums.
+    // Pad the front to a multiple of 16 bytes. Leading zeros do not change the kernel's Adler-32 sums.
     const padding = 16 - (bytes.length % 16);
     input.fill(0, 0, padding).set(bytes, padding);
     sum(padding + bytes.length);
@@ -90,7 +90,7 @@ function crc32With({ memory, divide, remainder }: Kernels): Checksum {
     const cleared = (bytes.length - tailBytesMax + 15) & ~15;
     const tailAt = inputAt + cleared;
     all.set(bytes, inputAt);
-    // XOR the seed into the first four input bytes, so that the final CRC of the tail needs no seed.
+    // XOR the seed into the first four input bytes, so that the final crc32 call on the folded bytes needs no seed.
     words.setInt32(inputAt, words.getInt32(inputAt, true) ^ ~seed, true);
     all.copyWithin(0, tailAt, tailAt + tailBytesMax).fill(0, tailAt, tailAt + tailBytesMax);
     divide(cleared);
@@ -107,7 +107,10 @@ const inPieces =
     return seed;
   };
 
-/** Undefined without WebAssembly SIMD: on old processors, with --jitless, or under a limit on address space. */
+/**
+ * Compiles the SIMD checksum functions. Returns undefined without WebAssembly SIMD: on old processors, with --jitless,
+ * or under a limit on address space.
+ */
 export function simdChecksums(): { readonly adler32: Checksum; readonly crc32: Checksum } | undefined {
   try {
     const code = moduleOf({ sum: sumCode(), divide: divideCode(), remainder: remainderCode() });

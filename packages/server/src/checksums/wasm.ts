@@ -32,10 +32,13 @@ export const i16x8 = {
 
 export const i32x4 = { add: simd(174), dot: simd(186) };
 
-/** The locals of every function: its parameter, the position, and then four vectors. All but the first start at zero. */
+/**
+ * Indexes of each function's locals: the `length` parameter, the loop offset, and four vectors. All except `length`
+ * start at zero.
+ */
 export const locals = { length: 0, at: 1, vectors: [2, 3, 4, 5] } as const;
 
-/** `do { body; at += 16 } while (at < length)` */
+/** Emits the WebAssembly loop `do { body; at += 16 } while (at < length)`. */
 export function forEachVector(...body: Code[]): Code {
   const [isBelow, repeatIf] = [instruction(0x49), instruction(0x0d, 0)];
   const { at, length } = locals;

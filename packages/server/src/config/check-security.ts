@@ -137,7 +137,11 @@ function warnOfUnused({ values, sources, ignored }: Draft): void {
     'clients are not asked for a certificate; set ssl.clientAuth=need',
   );
   unused('enforceAuthSchemes', values.enforceAuthEnabled, 'no scheme is enforced; set enforce.auth.enabled=true');
-  unused('largeRequestMaxBytes', values.largeRequestThreshold >= 0, 'the limit is off; set largeRequestThreshold');
+  unused(
+    'largeRequestMaxBytes',
+    values.largeRequestThreshold >= 0,
+    'the large request limit is off; set largeRequestThreshold',
+  );
   for (const [name] of rows.filter(([, { key }]) => /^connection_throttle_(?!tokens)/.test(key)))
     unused(name, values.connectionTokens > 0, 'the throttle is off; set connection_throttle_tokens');
   const hasConsole = values.adminEnabled && values.consoleMode !== 'off';

@@ -23,7 +23,7 @@ const own: Pair = ['ZOO_QUORUM_LEARNER_USER', 'ZOO_QUORUM_LEARNER_PASSWORD'];
 
 export const loginVariables = [...clients, ...members, ...own];
 
-/** Reports missing variables in `problems`, without quoting any value. */
+/** Reads SASL users from the ZOO_* variables. Reports missing ones in `problems`, without quoting any value. */
 export function imageLogins(set: ReadonlyMap<string, string>, membersLogIn: boolean, problems: string[]): ImageLogins {
   const listed = (pair: Pair): ImageLogin[] => {
     const [names, passwords] = pair.map((variable) => set.get(variable)?.match(/[^,;\s]+/g) ?? []);

@@ -30,7 +30,7 @@ export interface ImageVariables {
 /** The server id that the image's entrypoint script would write to a missing myid file. */
 export interface ImageServerId {
   readonly text: string;
-  /** The source variable; undefined if the id is the script's default of 1. */
+  /** The environment variable that supplied the server id; undefined for the image's default id of 1. */
   readonly variable: string | undefined;
 }
 
@@ -229,7 +229,7 @@ function memberEntries(set: Variables, problems: string[]): RawEntry[] {
     return serverLines(value, set.get('ZOO_PORT_NUMBER') ?? '2181', problems).map((line) =>
       lineOf(line, 'ZOO_SERVERS'),
     );
-  // The entrypoint script always writes one server line. It matters only with standaloneEnabled=false.
+  // The Apache image's entrypoint always writes one server line. It matters only with standaloneEnabled=false.
   const isStandalone = set.get('ZOO_STANDALONE_ENABLED')?.toLowerCase() !== 'false';
   return isStandalone ? [] : [lineOf('server.1=localhost:2888:3888', 'ZOO_STANDALONE_ENABLED')];
 }

@@ -33,7 +33,10 @@ const predefined = new Map<string, () => string>([
   ['os.arch', () => process.arch.replace('x64', 'amd64').replace('arm64', 'aarch64')],
 ]);
 
-/** Returns undefined if a property is not set. As in Java, `${{...}}` and an unclosed `${` are literal text. */
+/**
+ * Replaces each `${name}` with that system property; undefined if one is not set. As in Java, `${{...}}` and an
+ * unclosed `${` are literal text.
+ */
 export function expand(text: string, properties: JaasProperties = {}): string | undefined {
   const parts = text.split(/(\$\{\{[^]*?(?:\}\}|$)|\$\{[^}]*\})/).map((part, at) => {
     if (at % 2 === 0 || part.startsWith('${{')) return part;
@@ -43,7 +46,7 @@ export function expand(text: string, properties: JaasProperties = {}): string | 
   return parts.includes(undefined) ? undefined : parts.join('');
 }
 
-/** ZooKeeper turns the extra keys of zoo.cfg into system properties with this prefix. */
+/** An entry's system property name. ZooKeeper turns an extra key of zoo.cfg into `zookeeper.<key>`. */
 const propertyName = ({ naming, key }: RawEntry): string => (naming === 'cfg' ? `zookeeper.${key}` : key);
 
 const propertiesOf = (entries: readonly RawEntry[]): JaasProperties =>
@@ -62,7 +65,7 @@ export function takeJaasProperties(
   try {
     text += readFile(values.jaasFile) ?? '';
   } catch {
-    // A server reports this when it reads its users. Other commands do not need the file.
+    // Ignore an unreadable JAAS file: the server reports it when it loads its users, and other commands do not need it.
   }
   const used = entries.filter((entry) => text.includes(`\${${propertyName(entry)}}`));
   ignored.splice(0, Infinity, ...ignored.filter((one) => !used.some(({ key }) => key === one.key)));

@@ -66,7 +66,7 @@ export function reasonForDefault(name: SettingName, text: string): string | unde
   return ['boolean', 'integer', 'decimal'].includes(kind.name) ? `expected ${kind.expects}` : undefined;
 }
 
-/** A warning for a valid value that takes effect here but is ignored by ZooKeeper. */
+/** A warning for a valid value that takes effect in Corral but is ignored by ZooKeeper. */
 export function overlookedByApache(name: SettingName, text: string): string | undefined {
   const { kind, fallback }: Setting<unknown> = settings[name];
   if (kind.parse(text)?.value === fallback) return undefined;
@@ -85,8 +85,8 @@ export function literalSyntax({ kind }: Setting<unknown>, text: string): string 
 }
 
 /**
- * Detects data under a misdecoded directory name: ZooKeeper reads UTF-8 as Latin-1, and earlier releases did the
- * reverse.
+ * Detects data stored under a misdecoded directory name. ZooKeeper reads a UTF-8 zoo.cfg as Latin-1, and earlier Corral
+ * releases read a Latin-1 file as UTF-8.
  */
 export function checkMisreadDirectories({ values, sources, problems }: Draft, listDir: LoadInput['listDir']): void {
   const hasData = (dir: string): boolean => listDir(join(dir, 'version-2')).length > 0;

@@ -20,7 +20,7 @@ export interface ChangedSettings {
 
 type Subscriber = (config: Config, changes: readonly AdminSettingChange[]) => void;
 
-/** Hot settings that have no effect while the setting `by` has the value `off`. */
+/** Live-changeable settings (`keys`) that have no effect while the setting `by` has the value `off`. */
 const switches: readonly (readonly [keys: RegExp, by: SettingName, off: unknown])[] = [
   [/^otel\./, 'otelEndpoint', undefined],
   [/^autopurge\./, 'purgeIntervalHours', 0],

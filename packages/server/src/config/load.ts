@@ -92,7 +92,7 @@ export function loadConfig(
   checkMisreadDirectories(draft, listDir);
   const known = draft.problems.length;
   const { myId, isNewId } = readMyId(draft, collected, readFile, members !== undefined);
-  // Do not report an invalid id as missing too.
+  // Do not report an invalid server id as missing too.
   const hasWrongId = draft.problems.length > known;
   const ensemble = hasWrongId
     ? undefined
@@ -187,7 +187,7 @@ function namesIn(dir: string): readonly string[] {
   try {
     return readdirSync(dir);
   } catch {
-    return []; // listings serve only cross-checks; a required file fails when it is read
+    return []; // treat an unreadable directory as empty: listings are used only for optional checks
   }
 }
 
@@ -271,12 +271,12 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
   } else if (before !== 'default' && String(draft.values[name]) !== String(parsed.value)) {
     draft.notices.push(`${entry.where}: ${row.key} was set before by ${before}; the later value is used`);
   }
-  // Safe: the settings table ties each parser to the type of its value at compile time.
+  // The cast is safe: the settings table ties each parser to the type of its value at compile time.
   (draft.values as Record<SettingName, unknown>)[name] = value;
   draft.sources[name] = entry.where;
 }
 
-/** Values that depend on others, and the few defaults that depend on whether there is a file. */
+/** Fills in settings derived from other settings, and defaults that differ with and without a configuration file. */
 function deriveValues(draft: Draft, collected: Collected, cwd: string): void {
   const { values, sources } = draft;
   deriveTimeouts(values);
@@ -321,7 +321,7 @@ function takeClientPort(draft: Draft, collected: Collected, own: Member | undefi
   if (values.clientPort !== undefined) return;
   if (collected.configFile === undefined && values.secureClientPort === undefined)
     values.clientPort = defaultClientPort;
-  // Skip this error if an invalid server.N line may contain the port.
+  // Report a missing client port, unless an invalid server.N line may contain it.
   else if (
     values.secureClientPort === undefined &&
     draft.sources.clientPort === 'default' &&

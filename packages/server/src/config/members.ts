@@ -11,7 +11,7 @@ export interface Membership {
   readonly config: EnsembleConfig;
   /** An uncommitted configuration, newer than `config`, that was proposed before the server stopped. */
   readonly nextConfig: EnsembleConfig | undefined;
-  /** The version of a newer configuration in the data that the files override. */
+  /** The version of a newer ensemble configuration in the snapshot or log, if the configuration files override it. */
   readonly overruledVersion?: Zxid | undefined;
   /** The file that lists the members, when it is not the configuration file itself. */
   readonly dynamicFile?: string | undefined;
@@ -43,7 +43,10 @@ export function readMembers({ lines, dynamicFile }: MemberLines): EnsembleConfig
   return { ...config, version: dynamicFile === undefined ? zxidZero : versionOf(dynamicFile) };
 }
 
-/** The last proposed configuration, if it is newer. Ignoring the file is safe, because the data has the proposal too. */
+/**
+ * Reads the proposed configuration from the .dynamic.next file, if it is newer than `current`. An unusable file is safe
+ * to ignore, because the transaction log or snapshot has the proposal too.
+ */
 export function readNextMembers(
   current: EnsembleConfig,
   { dynamicFile, configFile, readFile }: MemberLines,
@@ -55,7 +58,7 @@ export function readNextMembers(
   if (text === undefined) return undefined;
   const ignore = (reason: string): undefined =>
     void notices.push(`${file} is ignored (${reason}): a pending reconfiguration is taken from the data instead`);
-  // An operator may have edited the member list since the proposal.
+  // Ignore .dynamic.next if zoo.cfg lists the members: an operator may have edited them since the proposal.
   if (dynamicFile === undefined) return ignore(`${configFile} lists the members itself`);
   if (text.trim() === '') return ignore('it is empty');
   try {

@@ -30,7 +30,7 @@ export function takeServer(draft: Draft, entry: RawEntry): void {
 
 const fileOf = (where: string): string => where.replace(/:\d+$/, '');
 
-/** Errors of a single line. Contradictions between lines are found later. */
+/** Validates a single server.N line. Conflicts between lines are checked separately. */
 function memberProblem({ key, value }: RawEntry): string | undefined {
   if (!key.startsWith('server.')) return undefined;
   const digits = key.slice('server.'.length);
@@ -87,7 +87,7 @@ export function membersOf(
 
 type Files = Pick<LoadInput, 'readFile' | 'listDir' | 'cwd'> & Pick<Collected, 'configFile'>;
 
-/** Undefined for a standalone server, or after adding an error to `draft.problems`. */
+/** Builds this server's ensemble membership. Undefined if it is standalone, or if `draft.problems` has the reason. */
 export function membershipOf(
   draft: Draft,
   members: Members | undefined,
@@ -97,7 +97,7 @@ export function membershipOf(
   const { values } = draft;
   const { standaloneEnabled, reconfigEnabled } = values;
   const dynamicFile = values.dynamicConfigFile === undefined ? undefined : resolve(files.cwd, values.dynamicConfigFile);
-  if (members === undefined && draft.problems.length > 0) return undefined; // already reported
+  if (members === undefined && draft.problems.length > 0) return undefined; // the error is already reported
   const facts = {
     standaloneEnabled,
     reconfigEnabled,
@@ -126,7 +126,10 @@ export function membershipOf(
   return { sid: myId, config: members.config, nextConfig: members.next, dynamicFile };
 }
 
-/** Warns of weights of non-participants. ZooKeeper adds them to the group total, but its quorums stay valid here. */
+/**
+ * Warns of `weight.N` keys for non-participants. ZooKeeper adds such weights to the group total and Corral does not,
+ * but every ZooKeeper quorum is also a quorum for Corral.
+ */
 function warnOfUnusedWeights({ ignored }: Draft, { members, weights }: EnsembleConfig): void {
   for (const [sid, weight] of weights ?? [])
     if (weight > 0 && members.get(sid)?.role !== 'participant')
@@ -200,11 +203,14 @@ export function assumedMember({ values, ignored }: Draft, members: Members | und
     [clientPort, secureClientPort].includes(only.client.port)
   )
     return only;
-  ignored.push({ key: `server.${only.sid}`, reason: `myid does not match it, so clientPort=${clientPort} is used` });
+  ignored.push({
+    key: `server.${only.sid}`,
+    reason: `myid does not match this line, so clientPort=${clientPort} is used`,
+  });
   return undefined;
 }
 
-/** `isListed` is true if there are server.N lines. Without them, an invalid id is only a warning. */
+/** Reads this server's id. An invalid id is an error if there are server.N lines (`isListed`), else a warning. */
 export function readMyId(
   draft: Draft,
   collected: Collected,
@@ -212,7 +218,7 @@ export function readMyId(
   isListed: boolean,
 ): { readonly myId: number | undefined; readonly isNewId: boolean } {
   const file = join(draft.values.dataDir, 'myid');
-  const written = readFile(file)?.trimStart().split('\n')[0].trim(); // the first line counts, as in Apache
+  const written = readFile(file)?.trimStart().split('\n')[0].trim(); // only the first line of myid counts, as in Apache
   const { text, variable } = collected.imageServerId ?? {};
   if (written === undefined) {
     const myId = text === undefined ? undefined : checkId(draft, text, `${variable} (environment)`, isListed);

@@ -47,7 +47,7 @@ function stripLeft(line: string): string {
   return line.slice(start);
 }
 
-/** An odd number of backslashes at the end: the last one is not itself escaped. */
+/** True if the line continues on the next one: it ends in an odd number of backslashes. */
 function endsInContinuation(line: string): boolean {
   let slashes = 0;
   while (line[line.length - 1 - slashes] === '\\') slashes++;

@@ -1,4 +1,4 @@
-// A setting that is misspelled or in the wrong place is ignored with a warning, unless a protection would be lost.
+// A misspelled or misplaced setting is ignored with a warning, unless ignoring it would weaken security.
 
 import { hasAdminTls, hasClientTls, hasMemberTls, requiredSchemes } from './check-security.ts';
 import type { Draft, Values } from './draft.ts';

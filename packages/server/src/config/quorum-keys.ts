@@ -21,10 +21,12 @@ export function checkQuorumKeys({ values, problems, notices }: Draft, entries: r
   if (found.length === 0) return;
   const subject = `${found[0].where}: ${found.map(({ key }) => quote(key)).join(', ')}`;
   const standard = found.map(({ key }) => standardKey(key)).join(', ');
-  // In a dynamic file, earlier releases rejected prefixes such as `groups.`, so no running member ignores them.
+  // Older Corral releases rejected prefixes such as `groups.` in a dynamic file, so no running member ignores them.
   const wasRefused = values.dynamicConfigFile !== undefined && found.some(({ key }) => !/^(group|weight)\./.test(key));
   if (wasRefused || !maySplitQuorum(entries))
-    notices.push(`${subject}: read as ${standard}, as in ZooKeeper but unlike in earlier releases; use that spelling`);
+    notices.push(
+      `${subject}: read as ${standard}, as in ZooKeeper but unlike in earlier Corral releases; use that spelling`,
+    );
   else
     problems.push(
       `${subject}: ZooKeeper counts such keys and earlier Corral releases ignore them, which here could elect two leaders. ` +
@@ -33,7 +35,10 @@ export function checkQuorumKeys({ values, problems, notices }: Draft, entries: r
     );
 }
 
-/** True if members that read the nonstandard keys and members that ignore them could form disjoint quorums. */
+/**
+ * True if members that honor nonstandard group and weight keys (such as `groups.1`) and members that ignore those keys
+ * could form disjoint quorums.
+ */
 export function maySplitQuorum(entries: readonly RawEntry[]): boolean {
   const lines = entries.filter((entry) => meaningOf(entry).kind === 'server');
   const counting = verifierOf(lines);

@@ -8,9 +8,9 @@ export type Naming = 'cfg' | 'property' | 'argument' | 'row';
 
 export interface RawEntry {
   readonly naming: Naming;
-  /** A key, a property name, or the name of a row. */
+  /** A zoo.cfg key, a system property name, or a name in the settings table, according to `naming`. */
   readonly key: string;
   readonly value: string;
-  /** For messages: `zoo.cfg:7`, `-Djute.maxbuffer`, `--client-port`, `ZOO_TICK_TIME`. */
+  /** The entry's source, for messages: `zoo.cfg:7`, `-Djute.maxbuffer`, `--client-port`, `ZOO_TICK_TIME`. */
   readonly where: string;
 }

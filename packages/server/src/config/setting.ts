@@ -92,6 +92,6 @@ export interface IgnoredKey {
   readonly key: string;
   readonly from: Origin;
   readonly reason: string;
-  /** If true for the value, startup fails instead of running with weaker security. */
+  /** Returns true if the value requests a security feature. Startup then fails instead of ignoring the key. */
   readonly asksForSecurity?: (value: string) => boolean;
 }

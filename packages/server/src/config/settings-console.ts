@@ -4,7 +4,7 @@ import { Secret, boolean, list, word } from './value-types.ts';
 import type { Kind } from './value-types.ts';
 import { property } from './setting.ts';
 
-/** Each level includes those before it. */
+/** Access levels of the web console. Each includes the permissions of those before it. */
 export const consoleLevels = ['none', 'read', 'write', 'admin'] as const;
 export type ConsoleLevel = (typeof consoleLevels)[number];
 
@@ -72,7 +72,7 @@ export const consoleSettings = {
   ),
   consoleUsers: property(
     'console.users',
-    // A digest identity holds the hash of a password.
+    // Mask values that contain a digest identity, because it includes a password hash.
     secretIf(
       'secret',
       `entries such as "write sasl:alice; admin digest:bob:<hash>; read x509:CN=carol", each identity once`,

@@ -3,7 +3,7 @@
 import { boolean, integer, path, peers, port, word, yesNo } from './value-types.ts';
 import { cfg, ensemble, later, property } from './setting.ts';
 
-/** Leaves a million zxids before the counter overflows, more than any batch needs. */
+/** Highest configurable zxid counter: a million below the 32-bit overflow, more than any batch needs. */
 const counterMax = 0xffffffff - (1 << 20);
 
 const ms = { unit: 'milliseconds' } as const;

@@ -200,7 +200,7 @@ const provider: Kind<readonly string[]> = {
   },
 };
 
-/** Java also accepts a file: URL, and a leading = that excludes its other JAAS files. */
+/** Parses the JAAS file location. As in Java, it may be a file: URL or have a leading = ("use only this file"). */
 const pathOrUrl: Kind<string> = {
   ...path,
   parse(written) {

@@ -35,9 +35,12 @@ export interface Collected {
   /** False if the configuration file is unreadable. Further validation is then skipped. */
   readonly isFileRead: boolean;
   readonly fileEntries: readonly PropertyEntry[];
-  /** Undefined if the command line names a configuration file, which entrypoint scripts never do. */
+  /**
+   * The server id from the image variables. Undefined if the command line names a configuration file, which the images'
+   * entrypoint scripts never do.
+   */
   readonly imageServerId: ImageServerId | undefined;
-  /** Undefined if there is a configuration file. */
+  /** SASL users from the container's ZOO_* variables; undefined if there is a configuration file. */
   readonly imageLogins: ImageLogins | undefined;
 }
 
@@ -100,7 +103,7 @@ function checkConfluent(
     "the variables of Confluent's image are not read; set ZOO_MY_ID, ZOO_SERVERS and ZOO_CFG_EXTRA, or mount a zoo.cfg";
   const hasMembers = entries.some(({ key }) => /^server\.|^dynamicConfigFile$/.test(key));
   for (const [key, value = ''] of Object.entries(env)) {
-    // Kubernetes sets tcp:// values for the services of a namespace.
+    // Skip tcp:// values: Kubernetes injects such variables (ZOOKEEPER_PORT, say) for each Service.
     if (!confluentVariable.test(key) || /^(tcp:|$)/.test(value)) continue;
     if (key === 'ZOOKEEPER_SERVERS' && /:\d+:\d+.*;./.test(value) && !hasMembers)
       found.problems.push(`${key}: ${reason}`);

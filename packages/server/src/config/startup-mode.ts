@@ -6,7 +6,7 @@
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import { votersOf } from '@corral/core';
 
-/** Facts from the files, before any data is read. */
+/** The inputs of the startup mode decision, gathered before any snapshot or transaction log is read. */
 export interface StartupFacts {
   readonly standaloneEnabled: boolean;
   readonly reconfigEnabled: boolean;
@@ -102,7 +102,7 @@ export const startupRules: readonly Row[] = [
       isAlone(facts) && facts.myId !== undefined && !isListed(facts) && facts.dynamicFile !== undefined,
     then: (facts) =>
       `${facts.myIdFile}: ${facts.myId}: there is no line server.${facts.myId}, only server.${onlySid(facts)}; ` +
-      'change one of the two',
+      'correct myid or the server.N line',
   },
   { name: 'alone', applies: (facts) => facts.config === undefined || isAlone(facts), then: 'standalone' },
   {
@@ -113,7 +113,8 @@ export const startupRules: readonly Row[] = [
   {
     name: 'a myid without a server.N line',
     applies: (facts) => !isListed(facts) && !facts.reconfigEnabled,
-    then: ({ myIdFile, myId }) => `${myIdFile}: ${myId}: there is no line server.${myId}; change one of the two`,
+    then: ({ myIdFile, myId }) =>
+      `${myIdFile}: ${myId}: there is no line server.${myId}; correct myid or add that line`,
   },
   { name: 'member', applies: () => true, then: 'member' },
 ];
@@ -123,7 +124,7 @@ export function decideStartupMode(facts: StartupFacts): StartupMode {
   return typeof then === 'string' ? { kind: then } : { kind: 'refused', problem: then(facts) };
 }
 
-// Checks against the data: every snapshot and every logged reconfig contains the member list.
+// The code below checks the configured members against the member list stored in snapshots and logged reconfigs.
 
 /** The membership according to the configuration files. */
 export interface ListedMembers {
@@ -131,9 +132,9 @@ export interface ListedMembers {
   readonly config: EnsembleConfig;
   readonly next: EnsembleConfig | undefined;
   readonly reconfigEnabled: boolean;
-  /** Undefined if the members are listed in zoo.cfg, which only an operator edits. */
+  /** The dynamic configuration file; undefined if the members are listed in zoo.cfg, which only an operator edits. */
   readonly dynamicFile: string | undefined;
-  /** The `initialize` file exists. */
+  /** True if the data directory contains a file named `initialize`. */
   readonly hasInitializeFile: boolean;
 }
 
@@ -142,7 +143,7 @@ export type MembersCheck =
       readonly kind: 'fine';
       readonly next: EnsembleConfig | undefined;
       readonly notice?: string;
-      /** The version of the logged configuration, if the files override it. */
+      /** The version of the ensemble configuration stored in the data, if the configuration files override it. */
       readonly overruledVersion?: Zxid;
       /** The `initialize` file declares all other former members permanently gone. */
       readonly isLeftAlone?: boolean;
@@ -153,7 +154,8 @@ export type MembersCheck =
 export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | undefined): MembersCheck {
   const { sid: self, config, next, reconfigEnabled, dynamicFile, hasInitializeFile } = listed;
   if (logged === undefined || logged.members.size === 0) return { kind: 'fine', next };
-  // Equal server ids do not imply equal hosts: the data may be a backup of another ensemble.
+  // A newer configuration in the data is a pending reconfig. If its voters' ids match, the files win anyway: the data
+  // may be a backup of another ensemble, with different hosts.
   const isPending = reconfigEnabled && logged.version > config.version;
   if (haveSameVoters(config, logged) && !(isPending && dynamicFile !== undefined && !haveSameWeights(config, logged))) {
     const isOverruled = logged.version > config.version && logged.version !== next?.version;
@@ -170,7 +172,7 @@ export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | und
       notice: `the pending reconfiguration to ${namesOf(logged)} is missing from .dynamic.next: it is taken from the data`,
     };
   const hasLostVoters = votersOf(logged).some((sid) => !config.members.has(sid));
-  // A learner may receive a committed configuration before logging it, but a sole voter has always logged it.
+  // The files can be ahead of the log only on a learner: a sole voter logs each configuration before committing it.
   const isBehind = config.version > logged.version && !votersOf(config).includes(self);
   const isLeftAlone = hasLostVoters && votersOf(config).length === 1 && !isBehind;
   if (isLeftAlone && !hasInitializeFile)
@@ -183,7 +185,7 @@ export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | und
     };
   const isOtherText = logged.version === config.version && config.version > 0;
   const mayDiverge = logged.version >= config.version && haveDisjointQuorums(config, logged);
-  // A list that only gained members cannot result from a truncated file.
+  // Reject a dynamic file that may be truncated. A file that only adds members cannot result from truncation.
   if (dynamicFile !== undefined && !isLeftAlone && (isOtherText || (mayDiverge && hasLostVoters)))
     return {
       kind: 'refused',

@@ -10,7 +10,7 @@ export class Secret {
   constructor(text: string) {
     this.#text = text;
   }
-  /** Call at the point of use, and do not store the result. */
+  /** Returns the secret in clear text. Call it at the point of use, and do not store the result. */
   reveal(): string {
     return this.#text;
   }
@@ -80,7 +80,7 @@ function integerOf(text: string): number | undefined {
   return digits === undefined ? undefined : Number(digits) * (sign === '-' ? -1 : 1);
 }
 
-/** `auto` leaves one core to the main thread. */
+/** Parses a number of worker threads. `auto` leaves one CPU core to the main thread. */
 export const threadCount: Kind<number> = kind('auto/integer', 'auto, or a whole number from 0 to 64', (text) =>
   text.toLowerCase() === 'auto' ? { value: Math.min(8, availableParallelism() - 1) } : integer({ max: 64 }).parse(text),
 );
@@ -93,7 +93,7 @@ export function decimal(options: { readonly min: number; readonly max: number })
   });
 }
 
-/** Case-insensitive, as in Apache. */
+/** Parses true or false, case-insensitively as Apache does. */
 export const boolean: Kind<boolean> = kind('boolean', 'true or false', (text) => {
   const lower = text.toLowerCase();
   return lower === 'true' ? { value: true } : lower === 'false' ? { value: false } : undefined;
@@ -105,7 +105,7 @@ export const yesNo: Kind<boolean> = kind('yes/no', 'yes or no', (text) => {
   return lower === 'yes' ? { value: true } : lower === 'no' ? { value: false } : undefined;
 });
 
-/** A case-insensitive enumeration. An empty string parses as `none`. */
+/** Parser for a case-insensitive enumeration. An empty string yields the `none` argument. */
 export function word<const W extends string>(words: readonly W[], none?: W): Kind<W> {
   return kind('word', `one of ${words.join(', ')}`, (text) => {
     const value = text === '' ? none : words.find((known) => known.toLowerCase() === text.toLowerCase());
@@ -113,7 +113,7 @@ export function word<const W extends string>(words: readonly W[], none?: W): Kin
   });
 }
 
-/** Hashes by Java's names, in any case, with or without the dash; the value is the name that node:crypto knows. */
+/** Parses a Java hash algorithm name (any case, with or without the dash) into its node:crypto name. */
 export const hash: Kind<string> = kind(
   'hash',
   `one of ${['SHA-1', 'SHA-224', 'SHA-256', 'SHA-384', 'SHA-512', 'SHA-512/224', 'SHA-512/256', 'SHA3-224', 'SHA3-256', 'SHA3-384', 'SHA3-512', 'MD5'].join(', ')}`,

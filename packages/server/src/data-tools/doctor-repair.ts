@@ -36,8 +36,8 @@ export interface RepairOptions {
 }
 
 /**
- * Changes nothing unless a server could start afterward. `stamp` names the quarantine directory. Rejects with
- * DataDirInUse if a server is running on the directory.
+ * Repairs a corrupt data directory. Changes nothing unless a server could start afterward. `stamp` names the quarantine
+ * directory. Rejects with DataDirInUse if a server is running on the directory.
  */
 export async function repair(
   directories: DataDirectories,
@@ -105,7 +105,9 @@ class RepairPlan {
     this.#quarantine = `quarantine-${stamp}`;
   }
 
-  /** Each round fixes the first recovery error. This terminates because every round removes data. */
+  /**
+   * Fixes the first recovery error, repeatedly, until none is left or fixable. Every fix removes data, so this ends.
+   */
   make(): Repair {
     for (let facts = this.#refusal(); facts !== undefined && this.#fix(facts); facts = this.#refusal());
     return { actions: this.#actions, losses: this.#losses, diagnosis: diagnose(this.#directories, this.#files) };
@@ -123,7 +125,7 @@ class RepairPlan {
     }
   }
 
-  /** Returns false if moving files cannot fix the error. */
+  /** Repairs one recovery error by quarantining or truncating files. Returns false if that cannot fix it. */
   #fix(facts: RefusalFacts): boolean {
     const name = path.basename(facts.file);
     if (facts.lostFrom === undefined) return false;
@@ -162,7 +164,7 @@ class RepairPlan {
     const { file, offset = 0 } = facts;
     const later = this.#logsAfter(file);
     this.#recordLoss(facts, this.#extent(file, later));
-    // Newest first, so that an interruption never leaves a gap in the history.
+    // Quarantine the newest log first, so that an interruption never leaves a gap in the history.
     for (const log of later.reverse()) this.#moveAside(log);
     if (offset <= logHeaderBytes) this.#moveAside(file);
     else this.#keepPrefix(file, offset);

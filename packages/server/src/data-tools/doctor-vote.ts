@@ -38,13 +38,16 @@ export function isEmpty(files: Files, directories: DataDirectories): boolean {
   return snapshotsIn(files.list(snapDir)).length + logFilesIn(files.list(logDir)).length === 0;
 }
 
-/** Detects a member by its epoch files. `myid` counts only without data: a standalone server may have one too. */
+/**
+ * True if the directories belong to an ensemble member, judged by the epoch files. A `myid` file counts only if there
+ * is no data, because a standalone server may have one too.
+ */
 export function isMember(files: Files, directories: DataDirectories): boolean {
   if (epochFilesIn(files, directoriesOf(directories).snapDir).length > 0) return true;
   return isEmpty(files, directories) && files.list(directories.dataDir).includes('myid');
 }
 
-/** Runs the startup of a member without changing the disk. Undefined if it is refused. */
+/** Simulates a member's startup without changing the disk. Undefined if recovery rejects the data. */
 export function tryStartup(directories: DataDirectories): Restored | undefined {
   const aside = { maySetAside: false, asideName: 'damaged', settingAside: (): void => undefined };
   const options = { ...directoriesOf(directories), ...aside, initializeFile: initializeFileOf(directories) };

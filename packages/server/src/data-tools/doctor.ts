@@ -20,7 +20,7 @@ export interface Diagnosis {
   readonly snapDir: string;
   readonly logDir: string;
   readonly findings: readonly Finding[];
-  /** A server would start on this directory. */
+  /** True if a server would start on the examined data directory. */
   readonly starts: boolean;
   /** The zxid after recovery. Defined exactly when `starts` is true. */
   readonly lastZxid: Zxid | undefined;
@@ -48,7 +48,7 @@ export function directoriesOf({ dataDir, dataLogDir }: DataDirectories): { snapD
   return { snapDir: path.resolve(dataDir, versionDir), logDir: path.resolve(dataLogDir ?? dataDir, versionDir) };
 }
 
-/** Pass `inspected` to diagnose an overlay, such as a planned repair, instead of the real files. */
+/** Checks the data directories. Pass `inspected` to check an overlay, such as a planned repair, instead. */
 export function diagnose(directories: DataDirectories, inspected: InspectedFiles = new NodeFiles()): Diagnosis {
   const files = inspected as Files;
   const { snapDir, logDir } = directoriesOf(directories);
@@ -139,7 +139,7 @@ const leftoverFindings = (files: Files, dir: string): Finding[] =>
     text: 'left over from an interrupted write; can be deleted: --fix',
   }));
 
-/** Only ensemble members have epoch files. */
+/** Checks the acceptedEpoch and currentEpoch files, which only ensemble members have. */
 function epochFindings(files: Files, snapDir: string, lastZxid: Zxid | undefined): Finding[] {
   const names = files.list(snapDir);
   const [accepted, current] = ['acceptedEpoch', 'currentEpoch'].map((name) =>
@@ -175,7 +175,7 @@ function epochFindings(files: Files, snapDir: string, lastZxid: Zxid | undefined
   return findings;
 }
 
-/** NaN if the file holds no number. */
+/** Reads an epoch file, such as currentEpoch. Returns NaN if it holds no number. */
 export function readEpoch(files: Files, file: string): number {
   const text = Buffer.from(files.read(file, 0, 32))
     .toString('latin1')

@@ -47,7 +47,7 @@ export function isUnused(directories: DataDirectories): boolean {
   return [directories.dataDir, snapDir, logDir].every((dir) => files.list(dir).length === 0);
 }
 
-/** Copies durably and returns the diagnosis of the copy. */
+/** Copies the planned snapshots and logs durably, and returns the diagnosis of the target directory. */
 export function runImport({ copies }: ImportPlan, to: DataDirectories, onProgress: (count: number) => void): Diagnosis {
   const { snapDir, logDir } = directoriesOf(to);
   for (const dir of [snapDir, logDir]) files.makeDir(dir);

@@ -5,7 +5,7 @@ import type { Files, LogEnd, RecoveryTarget, SnapshotSummary } from '@corral/cor
 import { ProtocolError, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 
-/** Inspection never calls `rewrite`, which implementations written for earlier releases lack. */
+/** File access for inspection. `rewrite` is optional: it is never called, and older `Files` implementations lack it. */
 export type InspectedFiles = Omit<Files, 'rewrite'> & Partial<Pick<Files, 'rewrite'>>;
 
 export interface LogFacts {

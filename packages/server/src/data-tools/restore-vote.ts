@@ -31,7 +31,10 @@ import type { DataDirectories } from './doctor.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 import { PlannedFiles } from '../storage/planned-files.ts';
 
-/** Lets a stopped member vote again. Changes nothing if it already can, or could not start. Rejects if it runs. */
+/**
+ * Lets a stopped member vote again. Changes nothing if the member already can vote, or its data would not let it start.
+ * Rejects if the member is running.
+ */
 export async function restoreVote(
   directories: DataDirectories,
   stamp: string,
@@ -92,10 +95,10 @@ class VotePlan {
     const { snapDir, logDir } = this.#dirs;
     const files = this.#files;
     const names = readdirSync(snapDir);
-    // currentEpoch -1 means that all data was set aside, so this snapshot came from a leader or an interrupted repair.
+    // currentEpoch -1 means that all data was set aside, so any snapshot came from a leader or an interrupted repair.
     if (this.#epoch('currentEpoch') === -1 && snapshotsIn(names).length > 0) return;
     const all = names.filter((name) => name.startsWith('damaged-')).sort();
-    // An interrupted move spans several damaged-* directories, and only the first of them has the epoch files.
+    // If setting the data aside was interrupted, it spans several damaged-* directories; the first has the epoch files.
     const first = all.findLastIndex((name) =>
       files.list(path.join(snapDir, name)).some((file) => file.endsWith('Epoch')),
     );
@@ -126,7 +129,10 @@ class VotePlan {
     return true;
   }
 
-  /** acceptedEpoch never decreases. currentEpoch is at most that of the last zxid, so a longer history wins elections. */
+  /**
+   * Writes the epoch files. acceptedEpoch never decreases. currentEpoch is at most the epoch of the last zxid, so that
+   * a member with a longer history wins elections.
+   */
   #writeEpochs(lastZxid: Zxid, hasDiverged: boolean): void {
     const present = epochFilesIn(this.#files, this.#dirs.snapDir);
     if (present.length === 0 && isEmpty(this.#files, this.#directories)) return;
@@ -144,7 +150,7 @@ class VotePlan {
     }
   }
 
-  /** Undefined if the file is missing or holds no epoch. */
+  /** Reads an epoch file, such as currentEpoch. Undefined if it is missing or holds no epoch. */
   #epoch(name: string): number | undefined {
     const { snapDir } = this.#dirs;
     const epoch = this.#files.list(snapDir).includes(name) ? readEpoch(this.#files, path.join(snapDir, name)) : NaN;

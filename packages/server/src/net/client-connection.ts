@@ -14,7 +14,7 @@ const backlogBytesMax = 64 << 20;
 const lingerMs = 5000;
 
 export function forwardEvents(socket: Socket, events: ClientEvents): void {
-  socket.on('error', () => socket.destroy()); // 'close' follows and reports it
+  socket.on('error', () => socket.destroy()); // the 'close' event follows and reports the disconnect
   socket.on('drain', () => events.drained(true));
   socket.on('close', () => events.closed(false));
 }

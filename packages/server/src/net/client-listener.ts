@@ -26,7 +26,7 @@ interface SecurePorts {
 
 export interface ListenerOptions {
   readonly host: string | undefined;
-  /** Undefined when all clients use the TLS port. */
+  /** The plaintext client port; undefined when all clients use the TLS port. */
   readonly port: number | undefined;
   readonly secure?: SecurePorts | undefined;
   readonly handshakes: HandshakeOptions;
@@ -57,7 +57,7 @@ export interface ListenerEvents {
   word(client: Client, bytes: Uint8Array): boolean;
 }
 
-/** Protocol detection. `bytes` is non-empty only while fewer than four have arrived. */
+/** Tracks if a client sends frames or a four-letter word. `bytes` buffers its input until four bytes have arrived. */
 interface Detection {
   state: 'waiting' | 'frames' | 'word';
   bytes: Uint8Array;
@@ -120,7 +120,7 @@ export class ClientListener {
     return port === undefined ? this.securePort! : this.moveTo(host, port);
   }
 
-  /** Moves the plain port; connections stay. Rejects when the address cannot be bound, and keeps the old one. */
+  /** Rebinds the plaintext port and keeps open connections. If binding fails, rejects and keeps the old address. */
   async moveTo(host: string | undefined, port: number, { signal, isReassigned }: MoveOptions = {}): Promise<number> {
     this.#plain.keep(({ number }) => number === port || isReassigned?.(number) !== true);
     return (await this.#plain.moveTo([{ host, number: port }], signal))[0];

@@ -7,7 +7,7 @@ import type { TlsMode, TlsInfo } from './tls.ts';
 
 export interface Client {
   readonly link: Link & { readonly id: number };
-  /** Literal address without port. */
+  /** The client's IP address, without the port. */
   readonly address: string;
   readonly port: number;
   /** Sends text with backpressure, then closes the connection. */
@@ -30,7 +30,7 @@ export interface PendingSocket {
 
 export interface Handshake {
   readonly caller: PendingSocket;
-  /** Rejects with the reason for a refusal. */
+  /** Resolves when the TLS handshake succeeds; otherwise rejects with the reason. */
   readonly done: Promise<{ readonly tlsInfo: TlsInfo; readonly open: Open }>;
 }
 
@@ -42,7 +42,7 @@ export interface Sockets {
   handshake(accepted: Socket, tlsMode: TlsMode): Handshake;
 }
 
-/** `127.0.0.1:53852`, `[::1]:53852`. */
+/** Formats a client's address and port, such as `127.0.0.1:53852` or `[::1]:53852`. */
 export const endpointOf = ({ address, port }: Client): string =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 

@@ -24,6 +24,9 @@ export function dialHost(options: TcpNetConnectOpts & { readonly host: string })
   return socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer));
 }
 
-/** For a host with several addresses, Node reports an AggregateError without a message. */
+/**
+ * Describes a failed connection attempt. For a host with several addresses, Node reports an AggregateError without a
+ * message.
+ */
 export const dialFailure = (error: Error): string =>
   error instanceof AggregateError ? (error.errors as Error[]).map(dialFailure).join('; ') : error.message;

@@ -26,6 +26,6 @@ export function writeNow(descriptor: number | undefined, bytes: Uint8Array, leng
   try {
     return writeSync(descriptor, bytes, 0, length);
   } catch {
-    return 0; // the socket is full or broken, and the stream deals with both
+    return 0; // the socket is full or broken: the caller falls back to socket.write, which handles both
   }
 }

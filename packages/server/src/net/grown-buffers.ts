@@ -23,7 +23,7 @@ export function reuse(out: JuteWriter): void {
 }
 
 function shrink(): void {
-  // A non-empty buffer is passed to `reuse` again after it is sent.
+  // Shrink only empty buffers. A buffer with unsent bytes comes back through `reuse` after it is sent.
   for (const out of kept) if (out.length === 0) out.detach(firstCapacity);
   kept.clear();
 }

@@ -23,7 +23,7 @@ export class HandleConnection implements Link, Client {
   readonly port: number;
   readonly link = this;
   out = spares.pop() ?? new JuteWriter(firstCapacity);
-  /** Undefined after the connection closes or switches to `#stream`. `#descriptor` must not be used after that. */
+  /** The raw TCP handle. Undefined after a close or a switch to `#stream`; `#descriptor` is then invalid too. */
   #handle: Handle | undefined;
   #stream: ClientConnection | undefined;
   #isPaused = false;

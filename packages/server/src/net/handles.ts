@@ -36,7 +36,7 @@ function findLastRead(): Int32Array | undefined {
     const { streamBaseState: state, kReadBytesOrError: at } = node.binding('stream_wrap');
     return at === undefined ? undefined : state?.subarray(at, at + 1);
   } catch {
-    return undefined; // Node's permission model forbids it
+    return undefined; // Node's permission model forbids process.binding
   }
 }
 
@@ -45,7 +45,7 @@ export function acceptHandles(server: Server, keepAlive: boolean, accept: (handl
   const listening = (server as { _handle?: ListeningHandle })._handle;
   const state = findLastRead();
   if (state === undefined || typeof listening?.onconnection !== 'function') return;
-  // Windows has no descriptors.
+  // Keep ordinary sockets if the handle has no file descriptor (Windows) or lacks a required method.
   if (!(listening.fd >= 0) || methods.some((name) => typeof listening[name] !== 'function')) return;
   lastRead = state;
   const report = listening.onconnection.bind(listening);

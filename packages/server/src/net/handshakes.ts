@@ -6,7 +6,7 @@ import type { PendingSocket } from './client.ts';
 import { NothingSent } from './tls.ts';
 
 export interface HandshakeOptions {
-  /** 0 or less means no limit. */
+  /** Maximum number of concurrent handshakes; 0 or less means no limit. */
   readonly max: number;
   readonly timeoutMs: number;
   readonly failed: (address: string, reason: string) => void;
@@ -19,7 +19,7 @@ export class Handshakes {
   readonly #byAddress = new Map<string, Set<Abort>>();
   size = 0;
   failures = 0;
-  /** The subset of `failures` that were evicted. */
+  /** How many of the `failures` were pending handshakes evicted to make room for newer ones. */
   displaced = 0;
 
   constructor(options: HandshakeOptions) {
@@ -30,7 +30,7 @@ export class Handshakes {
     return this.#byAddress.get(address)?.size ?? 0;
   }
 
-  /** Calls `done` if `work` succeeds in time, and destroys the socket otherwise. */
+  /** Tracks the handshake `work`: calls `done` if it succeeds before the timeout, else destroys the socket. */
   run<T>(socket: PendingSocket, work: Promise<T>, done: (result: T) => void): void {
     const { max, timeoutMs, failed } = this.#options;
     if (max > 0 && this.size >= max) this.#evictOldest();
@@ -63,7 +63,7 @@ export class Handshakes {
   #evictOldest(): void {
     const [oldest] = [...this.#byAddress.values()].reduce((most, one) => (one.size > most.size ? one : most));
     this.displaced++;
-    oldest(`more than ${this.#options.max} handshakes are unfinished`);
+    oldest(`more than ${this.#options.max} handshakes are unfinished, so this connection was closed to make room`);
   }
 
   abortAll(): void {

@@ -1,10 +1,10 @@
-// The listening sockets of one service. They are compared by address, never by the spelling of a host.
+// The listening sockets of one service. They are identified by resolved IP address, not by host name.
 
 import { once } from 'node:events';
 import type { AddressInfo, Server } from 'node:net';
 import { systemNames } from '@corral/protocol';
 
-/** An undefined host is every interface. */
+/** An address to listen on. An undefined host means all interfaces. */
 interface Endpoint {
   readonly host: string | undefined;
   readonly number: number;
@@ -37,7 +37,7 @@ export async function addressesToBind(host: string | undefined): Promise<readonl
       systemNames(process).resolve(host, ({ addresses }) => done(addresses), failed),
     );
   } catch (error) {
-    // Startup errors look up the setting by the host as configured, but the resolver lowercases it.
+    // Restore the host's configured spelling (the resolver lowercases it): the startup error finds the setting by it.
     throw Object.assign(error as Error, { hostname: host });
   }
 }
@@ -72,7 +72,7 @@ export class Listeners {
     } catch (error) {
       if (samePort.length === 0 || (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
     }
-    // Only the kernel knows which addresses overlap: wildcards, mapped addresses, spellings of IPv6.
+    // One of our own sockets on this port may overlap the new address (a wildcard, say). Close them all and retry.
     this.keep((listener) => listener.number !== number);
     try {
       return await this.#bind(addresses[0], number);

@@ -1,7 +1,7 @@
 // Spreads TLS handshakes over event loop turns. Each takes milliseconds of CPU time, so a burst in one turn would stall
 // existing sessions.
 
-/** Each event loop turn starts one handshake per this many ms it took, so a busy server still admits clients. */
+/** An event loop turn may start one handshake per `spanMs` of its duration, so a busy server still admits clients. */
 const spanMs = 5;
 
 export class Pacer {

@@ -10,7 +10,7 @@ import type { AllowedPeers } from '../util/addresses.ts';
 
 /** Minimum interval between lookups of one name, so that unknown peers cannot flood DNS. */
 const lookupPauseMs = 2000;
-/** Maximum wait for slow lookups. A rejected member reconnects, which triggers new lookups. */
+/** Maximum wait for slow DNS lookups. A rejected member reconnects, which triggers new lookups. */
 const waitMsMax = 2000;
 
 export class PeerAllowlist {
@@ -20,7 +20,7 @@ export class PeerAllowlist {
   #hosts: ReadonlySet<string> = new Set();
   readonly #answeredAt = new Map<string, number>();
   readonly #inFlight = new Set<string>();
-  /** One callback per waiting connection, run after each lookup. */
+  /** One callback per waiting connection, run after each DNS lookup. */
   readonly #checks = new Set<() => void>();
 
   constructor(allowed: AllowedPeers, resolver = systemNames(process).resolver, now = (): number => performance.now()) {
@@ -38,13 +38,13 @@ export class PeerAllowlist {
   /** Checks an address against the allowlist. Undefined while DNS lookups are pending: await `resolved` then. */
   admits(address: string): boolean | undefined {
     if (this.#isMember(address)) return true;
-    // Refresh even if the address is allowed anyway: it may belong to a member that has moved.
+    // Resolve the members again even if the address is allowed anyway: it may belong to a member that has moved.
     this.refresh();
     if (this.#added === undefined || contains(this.#added, address)) return true;
     return this.#inFlight.size > 0 ? undefined : this.#isMember(address);
   }
 
-  /** True as soon as one of the running lookups returns the address. */
+  /** Resolves to true as soon as a pending DNS lookup of a member's host returns the address. */
   resolved(address: string): Promise<boolean> {
     return new Promise((resolve) => {
       const finish = (): void => {
@@ -87,7 +87,10 @@ export class PeerAllowlist {
   }
 }
 
-/** A member bound to one loopback address may connect from another. A sidecar's address counts as remote. */
+/**
+ * True if a connection from `address` matches a member's addresses. A member bound to one loopback address may connect
+ * from another, but a sidecar proxy's loopback address counts as remote.
+ */
 const matchesSource = (addresses: readonly string[], address: string): boolean =>
   contains(blockListOf(addresses), address) ||
   (addresses.some(isLoopback) && isLocalCaller(address, { trustsLoopback: true }));

@@ -18,7 +18,7 @@ export class PeerConnection implements PeerLink {
   readonly socket: Socket;
   readonly address: string;
   #isClosing = false;
-  /** Write state of the current step; reset to 'nothing' on the next tick. */
+  /** State of the socket writes in the current tick; reset to 'nothing' on the next tick. */
   #step: 'nothing' | 'sent' | 'corked' = 'nothing';
   readonly #descriptor: number | undefined;
   /** Deferred `send` and `close` calls. Defined only while SASL is pending. */

@@ -22,7 +22,7 @@ import type { Tls } from '../security/tls-context.ts';
 
 export interface PeerEvents {
   opened(connection: PeerConnection, port: PeerPort, dial: number | undefined): void;
-  /** The bytes are valid only during the call. */
+  /** Delivers bytes read from the peer. They are valid only during the call, because the read buffer is reused. */
   received(connection: PeerConnection, bytes: Uint8Array): void;
   drained(connection: PeerConnection): void;
   closed(connection: PeerConnection): void;
@@ -61,9 +61,9 @@ export interface ListenAddress {
 const inboundMax = 256;
 /** Limit on connections that wait for DNS lookups. They do not count toward `inboundMax`. */
 const waitingMax = 64;
-/** Large enough for the proposals of a thousand clients in one read. */
+/** Size of the read buffer for peer sockets: enough for the proposals of a thousand clients in one read. */
 const readBufferBytes = 256 * 1024;
-/** Timeout for TLS and SASL together. A Java server that has just started needs seconds. */
+/** Timeout for a peer's TLS and SASL handshakes together. A Java server that has just started needs seconds. */
 const handshakeMs = 20_000;
 const bindRetryMs = 1000;
 const warnIntervalMs = 10_000;
@@ -76,7 +76,7 @@ interface Secured {
 
 const noBytes = new Uint8Array(0);
 
-/** Also runs if the socket is already closed: a peer may send its initial message and disconnect at once. */
+/** Runs `task` when the socket closes, or soon if it already has: a peer may disconnect right after one message. */
 function whenClosed(socket: Socket, task: () => void): void {
   if (socket.destroyed) setImmediate(task);
   else socket.once('close', task);
@@ -87,9 +87,10 @@ function whenClosed(socket: Socket, task: () => void): void {
  * initial election message in the same read.
  */
 function mismatchIn(bytes: Uint8Array, readsBefore: number): string | undefined {
-  if (readsBefore === 0 && startsTls(bytes)) return 'the peer uses TLS, which needs portUnification or sslQuorum here';
+  if (readsBefore === 0 && startsTls(bytes))
+    return 'the peer uses TLS, which needs portUnification or sslQuorum on this server';
   return isAuthPacket(bytes.subarray(-16)) === true
-    ? 'the peer uses SASL, which needs quorum.auth.enableSasl here'
+    ? 'the peer uses SASL, which needs quorum.auth.enableSasl on this server'
     : undefined;
 }
 
@@ -189,7 +190,7 @@ export class PeerNetwork {
     }
   }
 
-  /** Reads nothing until the address has passed the allowlist. */
+  /** Accepts a peer's connection, but reads nothing from it until its address has passed the allowlist. */
   #accept(port: PeerPort, accepted: Socket): void {
     const { known } = this.#options;
     const { remoteAddress = '' } = accepted;
@@ -244,7 +245,7 @@ export class PeerNetwork {
   #openInbound(port: PeerPort, socket: Socket, reads: Reads): boolean {
     if (this.#inbound[port] >= inboundMax) {
       socket.destroy();
-      this.#warnRateLimited(port, `more than ${inboundMax} connections`);
+      this.#warnRateLimited(port, `the port has reached its limit of ${inboundMax} inbound connections`);
       return false;
     }
     this.#inbound[port]++;

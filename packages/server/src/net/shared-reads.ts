@@ -38,7 +38,10 @@ export function readAcceptedInto(buffer: Uint8Array, accepted: Socket, received:
   return socket;
 }
 
-/** For a socket whose handle cannot be moved after a handshake. Passes a plain Uint8Array, like the other read paths. */
+/**
+ * Reads through 'data' events, for sockets that cannot use the shared buffer, such as TLS sockets. Passes a plain
+ * Uint8Array rather than a Buffer, as shared-buffer reads do.
+ */
 export const readEvents = (socket: Socket, received: Received): Socket =>
   socket.on('data', ({ buffer, byteOffset, length }: Buffer) =>
     received(new Uint8Array(buffer, byteOffset, length), length),

@@ -21,7 +21,7 @@ export interface TlsInfo {
 }
 
 export interface Accepted extends TlsInfo {
-  /** Paused, with no application data consumed. */
+  /** The socket after the handshake. It is paused, and no application data has been read from it. */
   readonly socket: Socket;
 }
 
@@ -61,7 +61,7 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
     requestCert: tls.clientAuth !== 'none',
     rejectUnauthorized: tls.clientAuth === 'need',
   });
-  socket.on('_tlsError', () => socket.destroy()); // the only event that reports a corrupt record
+  socket.on('_tlsError', () => socket.destroy()); // no other event reports a corrupt TLS record
   await handshake(socket, 'secure');
   const failure = (socket as TLSSocket & { ssl: { verifyError(): Error | null } }).ssl.verifyError();
   // Avoid getPeerX509Certificate: on Node 20 it leaks the peer's certificate chain.
@@ -101,13 +101,13 @@ export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Sock
     socket: raw,
     secureContext: tls.context('dialing'),
     rejectUnauthorized: true, // overrides NODE_TLS_REJECT_UNAUTHORIZED
-    checkServerIdentity: () => undefined, // verified below, because this callback cannot wait for DNS
+    checkServerIdentity: () => undefined, // the host name is verified below: this callback cannot wait for DNS
   });
   await handshake(socket, 'secureConnect');
   if (!tls.verifiesHosts) return socket;
   const certificate = new X509Certificate(socket.getPeerCertificate().raw);
   if (namesHost(certificate, host) || namesHost(certificate, remoteAddress)) return socket;
-  // For a member listed by address, ZooKeeper uses reverse DNS. Resolve the certificate's names instead.
+  // If `host` is an IP address, ZooKeeper verifies it by reverse DNS. Corral resolves the certificate's names instead.
   const names = isIP(host) === 0 ? [] : namesOf(certificate);
   if (await isAddressOf(names, remoteAddress, names)) {
     if (socket.destroyed) throw new Error(unfinished);
@@ -120,7 +120,10 @@ export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Sock
 const describeHosts = (certificate: X509Certificate): string =>
   `the peer's certificate is for ${hostsOf(certificate).join(', ') || 'no host'}`;
 
-/** Uses forward DNS only, because the owner of an address can forge its reverse record (CVE-2026-24281). */
+/**
+ * Checks that the certificate names the peer's address or a host that resolves to it. Uses forward DNS only, because
+ * the owner of an address can forge its reverse record (CVE-2026-24281).
+ */
 async function matchesPeerAddress(
   certificate: X509Certificate,
   address: string,
@@ -131,7 +134,7 @@ async function matchesPeerAddress(
   return isAddressOf([...new Set([...members, ...addresses, ...namesOf(certificate)])], address, members);
 }
 
-/** Peeks: the bytes remain readable from the socket. */
+/** Waits for a socket's first bytes and returns them without consuming them. */
 function firstBytes(socket: Socket, timeoutMs: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => socket.destroy(), timeoutMs);

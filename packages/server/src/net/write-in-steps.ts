@@ -30,7 +30,9 @@ export async function* inSteps(pieces: Iterable<string>): AsyncGenerator<string>
   }
 }
 
-/** Never rejects, unlike `events.once`: a caller that resets its connection must not end the process. */
+/**
+ * Waits for 'drain' or 'close'. Unlike `events.once` it never rejects, so a connection reset cannot crash the server.
+ */
 const drainedOrClosed = (socket: Socket): Promise<void> =>
   new Promise((resolve) => {
     const done = (): void => {

@@ -110,7 +110,7 @@ const formats = {
     });
   },
 
-  /** Matches Apache for existing parsers: users without schemes, an ACL only for setAcl, and no path for a failed multi. */
+  /** Formats an event as Apache does: users without schemes, an ACL only for setAcl, and no path for a failed multi. */
   apache(event: AuditEvent, time: string): string {
     const { identities, operation, acl } = event;
     const user = identities === undefined ? [(processUser ??= lookUpUser())] : withoutSchemes(event);
@@ -130,7 +130,7 @@ function writeToStdout(text: string): void {
   if (stdout.errored !== null) throw stdout.errored;
 }
 
-/** An event as the console shows it. */
+/** An audit event as the web console shows it. */
 export interface RecentEvent extends Pick<AuditEvent, 'operation' | 'session' | 'code'> {
   readonly address: string | undefined;
   readonly zxid: number | undefined;
@@ -150,7 +150,7 @@ export class AuditLog {
   #buffer = '';
   #buffered = 0;
   #count = 0;
-  /** A ring buffer, indexed by `number % recentMax`. */
+  /** The latest audit events: a ring buffer, indexed by event number modulo `recentMax`. */
   readonly recent: RecentEvent[] = [];
   /** Events that could not be written. */
   lost = 0;

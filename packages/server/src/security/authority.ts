@@ -1,6 +1,6 @@
 // A small certificate authority, for `corral certs`, `corral init` and the test kit. A running server never loads it.
 
-import 'reflect-metadata'; // the library below needs it first
+import 'reflect-metadata'; // must be imported before @peculiar/x509
 import { KeyObject, createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
@@ -20,11 +20,11 @@ export interface CertificateRequest {
   readonly days: number;
 }
 
-/** Every TLS library has P-256, and it signs many times faster than RSA. */
+/** Key and signature algorithm of issued certificates. Every TLS library has P-256, and it signs faster than RSA. */
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const dayMs = 86_400_000;
 
-/** Backdated by a day to tolerate clock skew. */
+/** A certificate's validity period. Its start is backdated by a day to tolerate clock skew. */
 const validity = (days: number, now: number): { notBefore: Date; notAfter: Date } => ({
   notBefore: new Date(now - dayMs),
   notAfter: new Date(now + days * dayMs),
@@ -128,7 +128,7 @@ export async function revocationList(
   return `${x509.PemConverter.encode(list.rawData, 'X509 CRL')}\n`;
 }
 
-/** Matches by serial number. Serials are random, so certificates of other CAs do not collide. */
+/** True if the CRL lists the certificate's serial number. Serials are random, so those of other CAs do not collide. */
 export const isRevoked = (list: string, cert: string): boolean =>
   new x509.X509Crl(list).findRevoked(new x509.X509Certificate(cert)) !== null;
 

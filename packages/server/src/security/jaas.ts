@@ -59,7 +59,7 @@ class Tokens {
   }
 }
 
-/** Throws ConfigError. */
+/** Parses the text of a JAAS file into its sections. Throws ConfigError on a syntax error. */
 export function parseJaas(file: string, text: string): Jaas {
   const tokens = new Tokens(file, text);
   const sections = new Map<string, LoginModule[]>();

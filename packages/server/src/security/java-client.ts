@@ -21,7 +21,7 @@ export function javaClientTls(text: string): ConnectionOptions | undefined {
   const entries = [...properties]
     .filter(isTlsProperty)
     .map(([key, value]) => ({ naming: 'argument', key, value, where: `-D${key}` }) as const);
-  // Without a trust store, a client would trust the public authorities.
+  // Reject an empty store path: without a trust store, the client would silently trust the public CAs.
   const empty = entries.find(({ value }) => value === '');
   if (empty !== undefined) throw new ConfigError([`${quote(empty.key)}=: expected a path`]);
   const settings = tlsSettingsOf(parseSettings(entries), 'ssl');
@@ -52,6 +52,6 @@ function isSecure(properties: ReadonlyMap<string, string>): boolean {
 
 function isTlsProperty([key, value]: readonly [string, string]): boolean {
   if (value === '' && !key.endsWith('trustStore.location')) return false;
-  if (/^ssl\.(quorum\.|authProvider|clientAuth)/.test(bareKey(key))) return false; // only servers use these
+  if (/^ssl\.(quorum\.|authProvider|clientAuth)/.test(bareKey(key))) return false; // server-only keys
   return /^ssl\./i.test(bareKey(key)) || meaningOf({ naming: 'argument', key, value, where: '' }).kind === 'refused';
 }

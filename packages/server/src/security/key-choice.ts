@@ -26,7 +26,7 @@ function fits(suite: string, { publicKey: { asymmetricKeyType = 'rsa' } }: X509C
 const fitsAny = (suites: readonly string[], certificate: X509Certificate): boolean =>
   suites.some((suite) => fits(suite, certificate));
 
-/** Applies the preferences in order, skipping any that no remaining key satisfies. */
+/** Chooses a key pair from a key store by applying `preferences` in order, skipping any that no pair satisfies. */
 export function chooseKey(pairs: readonly KeyPair[], { purpose, trusted, suites, now }: Needs): KeyPair {
   const preferences: ((pair: KeyPair) => boolean)[] = [
     ({ chain }) => purpose(chain[0]),
@@ -40,7 +40,10 @@ export function chooseKey(pairs: readonly KeyPair[], { purpose, trusted, suites,
   return trimChain(best, trusted, now);
 }
 
-/** Trims `chain` at the first trusted issuer. `pem` keeps later certificates while valid, for peers with other roots. */
+/**
+ * Cuts `chain` at the first trusted issuer. The PEM text, which is sent to peers, keeps the certificates above that
+ * issuer while they are valid, for peers that trust a different root.
+ */
 function trimChain({ pem, chain }: KeyPair, trusted: readonly X509Certificate[], now: number): KeyPair {
   const last = anchorIn(
     chain,

@@ -19,7 +19,10 @@ export class LoginThrottle {
   readonly #remembered = new Set<string>();
   #sweptAt = 0;
 
-  /** If false, reject without checking the credentials, so that the response does not reveal whether they were right. */
+  /**
+   * False if the address has failed too many logins. The caller must then reject without checking the credentials, so
+   * that the response does not reveal whether they were right.
+   */
   admits(scheme: string, address: string): boolean {
     return this.#throttle.admitsAttempt('sasl', `${scheme} ${networkOf(address)}`, performance.now());
   }
@@ -30,7 +33,10 @@ export class LoginThrottle {
     this.#throttle.attemptFailed('sasl', `${scheme} ${networkOf(address)}`, now);
   }
 
-  /** For a credential that is sent with every request: it counts only the first time. Returns whether it counted. */
+  /**
+   * Counts a login attempt only on first use of the credential, for clients that send it with every request. Returns
+   * true if it was counted.
+   */
   countOnce(scheme: string, id: string, address: string): boolean {
     const key = `${networkOf(address)} ${id}`;
     const isNew = !this.#remembered.delete(key);

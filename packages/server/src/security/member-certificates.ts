@@ -13,7 +13,7 @@ const unnamedHosts = (own: Member | undefined, certificate: X509Certificate): st
     .map(({ host }) => host)
     .filter((host) => !['0.0.0.0', '::'].includes(host) && !namesHost(certificate, host));
 
-/** The names to resolve when server.N has an address and the certificate a name, or the reverse. */
+/** The host names to resolve when the server.N line has an IP address and the certificate a name, or the reverse. */
 export const namesToLookUp = (own: Member | undefined, certificate: X509Certificate): string[] =>
   unnamedHosts(own, certificate).flatMap((host) => {
     if (isIP(host) !== 0) return namesOf(certificate);
@@ -28,7 +28,10 @@ function matchesByAddress(certificate: X509Certificate, host: string): boolean {
     .some((address) => address === host || [address, host].every(isLoopback));
 }
 
-/** Uses cached DNS results. `dials` is false if the member accepts TLS but still connects in plaintext. */
+/**
+ * Lists why other members would reject this server's certificates, using cached DNS results. `dials` is false if this
+ * server accepts TLS but still connects in plaintext.
+ */
 export function certificateProblems(
   own: Member | undefined,
   tls: Tls,
@@ -51,5 +54,5 @@ export function certificateProblems(
         'its client certificate names no host; issue one that does, or set ssl.quorum.clientHostnameVerification=false',
       );
   }
-  return problems.map((problem) => `the other members will refuse this one: ${problem}`);
+  return problems.map((problem) => `the other members will refuse this server: ${problem}`);
 }

@@ -104,7 +104,7 @@ export class Security {
     return this.#contexts.size === 0 ? undefined : daysUntil(Math.min(...this.#expiries.map(({ at }) => at)), now);
   }
 
-  /** Members do not authenticate, and not all of them are on this machine. */
+  /** True if members do not authenticate each other, and not all of them are on this machine. */
   get isOpenEnsemble(): boolean {
     const { config, ensemble } = this.#loaded;
     if (ensemble === undefined || authenticatesMembers(config)) return false;

@@ -53,7 +53,7 @@ export const readPem = (text: string, passphrase: string): Store => ({
 function decryptedPem(key: string, passphrase: string): KeyObject {
   if (key.startsWith('-----BEGIN ENCRYPTED')) {
     const info = parse(Buffer.from(key.split('-----')[2], 'base64').toString('latin1'));
-    // OpenSSL 3 no longer supports these ciphers, although MD5 with DES was once its default.
+    // OpenSSL 3 cannot decrypt keys that use 40-bit RC2, or MD5 with DES (once its default).
     if (oidOf(child(info, 0)) === md5AndDes || isType(child(info, 0), 'pbewithSHAAnd40BitRC2-CBC'))
       return shroudedKey(info, passphrase);
   }
@@ -88,7 +88,7 @@ const isType = (node: Node, name: string): boolean => oidOf(node) === forge().pk
 
 export function readJks(bytes: Buffer, password: string): Store {
   const { parseJks } = require('jks-js') as typeof Jks;
-  // Without a password only the structure is checked.
+  // Parse without the password first, to tell a corrupt JKS file from a wrong password.
   const entries = parseJks(bytes, '');
   withPassword(() => parseJks(bytes, password));
   const certificates = entries.flatMap((entry) => ('chain' in entry ? entry.chain : [entry.cert]));
@@ -175,13 +175,15 @@ function verifyMac(mac: Node, content: string, password: string): void {
   const name = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'sha512-224', 'sha512-256', 'md5'].find((hash) =>
     isType(algorithm, hash),
   );
-  if (name === undefined) throw new Error(`MAC algorithm ${oidOf(algorithm)}; export it with HMAC-SHA256 instead`);
+  if (name === undefined)
+    throw new Error(`unknown MAC algorithm ${oidOf(algorithm)}; export the store with HMAC-SHA256 instead`);
   const iterations = mac.value.length > 2 ? iterationsOf(child(mac, 2)) : 1;
   const digest = digestOf(name);
   const salt = util.createBuffer(octets(child(mac, 1)));
   const key = pkcs12.generateKey(password, salt, 3, iterations, digest.digestLength, digest);
   const actual = createHmac(name, bufferOf(key.getBytes())).update(content, 'latin1').digest();
-  if (!actual.equals(bufferOf(octets(child(mac, 0, 1))))) throw new PasswordError('the MAC does not match');
+  if (!actual.equals(bufferOf(octets(child(mac, 0, 1)))))
+    throw new PasswordError('the PKCS12 integrity check (MAC) failed');
 }
 
 function decrypted(algorithm: Node, data: Node, password: string): Node {
@@ -190,7 +192,7 @@ function decrypted(algorithm: Node, data: Node, password: string): Node {
   const secret = isType(algorithm, 'pkcs5PBES2') ? Buffer.from(password).toString('latin1') : password;
   const cipher = pbe().getCipher(oidOf(algorithm), child(algorithm, 1), secret);
   cipher.update(forge().util.createBuffer(octets(data)));
-  if (!cipher.finish()) throw new PasswordError('an entry cannot be decrypted');
+  if (!cipher.finish()) throw new PasswordError('a PKCS12 entry cannot be decrypted');
   return withPassword(() => parse(cipher.output.getBytes()));
 }
 

@@ -16,7 +16,7 @@ import { canDial, canServe, isCrlOf, nextUpdateOf, subjectOf } from './x509.ts';
 
 export interface Expiry {
   readonly what: string;
-  /** Milliseconds since 1970. */
+  /** The expiry time, in milliseconds since 1970. */
   readonly at: number;
 }
 
@@ -24,7 +24,7 @@ export interface TlsContext {
   readonly secureContext: SecureContext;
   readonly options: SecureContextOptions;
   readonly certificate: X509Certificate;
-  /** For connections to other members. A key store may hold a separate key for them. */
+  /** The TLS context and certificate for outgoing connections to members, which may use a separate key. */
   readonly dialing: Pick<TlsContext, 'secureContext' | 'certificate'>;
   /** The trust anchors for incoming connections. */
   readonly trusted: readonly X509Certificate[];
@@ -42,8 +42,9 @@ export const describeExpiry = ({ what, at }: Expiry, now: number): string =>
   `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`;
 
 /**
- * Throws ConfigError if a file is unusable. An expired certificate is allowed at startup, because Java clients accept
- * it if it is in their trust store, but a reload never replaces a certificate with an expired one.
+ * Loads the key and trust stores into a TLS context. Throws ConfigError if a file is unusable. An expired certificate
+ * is allowed at startup, because Java clients accept it if it is in their trust store, but a reload never replaces a
+ * certificate with an expired one.
  */
 export function loadTlsContext(settings: TlsSettings, now: number, previous?: TlsContext): TlsContext {
   const { serving, dialing } = rolesOf(settings, now);
@@ -73,7 +74,7 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
     honorCipherOrder: true,
     dhparam: 'auto',
     sessionIdContext: 'corral',
-    // A resumed session would skip the check of a certificate that has expired since.
+    // Disable session tickets: a resumed TLS session would not notice that the peer's certificate has expired.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
   try {
@@ -165,7 +166,7 @@ function neededOf(trusted: readonly X509Certificate[], chain: readonly X509Certi
 
 type Crl = Expiry & { readonly der: Buffer; readonly pem: string };
 
-/** OpenSSL rejects every certificate whose CA has no CRL, so an unrelated file would lock out all clients. */
+/** Reads CRLs and requires one from a trusted CA: OpenSSL rejects every certificate whose CA has no CRL. */
 function readCrls(file: string, trusted: readonly X509Certificate[]): Crl[] {
   const crls = parseCrls(file);
   if (trusted.length > 0 && !crls.some(({ der }) => trusted.some((authority) => isCrlOf(der, authority))))
@@ -210,11 +211,11 @@ function protocolsOf({
     (version) =>
       asked.includes(version) && suites.some((suite) => suite.includes('_WITH_') === (version === 'TLSv1.2')),
   );
-  if (usable.length === 0) throw unusable(`${prefix}.ciphersuites`, `names no suite of ${asked.join(' or ')}`);
+  if (usable.length === 0) throw unusable(`${prefix}.ciphersuites`, `names no cipher suite for ${asked.join(' or ')}`);
   return { minVersion: usable[0], maxVersion: usable.at(-1), ciphers: suites.map(openSslName).join(':') };
 }
 
-/** Warnings about the versions and suites that are listed, but not offered. */
+/** Warnings about configured TLS versions and cipher suites that the server does not offer. */
 export function skippedProtocols({ prefix, enabledProtocols = [], cipherSuites = [] }: TlsSettings): string[] {
   return Object.entries({
     enabledProtocols: enabledProtocols.filter((name) => !isVersion(name)),
@@ -226,14 +227,17 @@ export function skippedProtocols({ prefix, enabledProtocols = [], cipherSuites =
 
 const isVersion = (name: string): boolean => versions.some((version) => version === name);
 
-/** Node does not list the DHE suites, which need `dhparam`. */
+/** True if Node supports the cipher suite. DHE suites are matched by name: Node's list omits them. */
 const isAvailable = (suite: string): boolean =>
   /^TLS_DHE_RSA_WITH_(AES_(128|256)_CBC_SHA(256)?|AES_256_GCM_SHA384|(AES_128_GCM|CHACHA20_POLY1305)_SHA256)$/.test(
     suite,
   ) ||
   (suite.startsWith('TLS_') && getCiphers().includes(openSslName(suite).toLowerCase()));
 
-/** TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256 is ECDHE-RSA-AES128-SHA256. The suites of TLS 1.3 keep their names. */
+/**
+ * Converts a Java cipher suite name to OpenSSL's: TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256 becomes
+ * ECDHE-RSA-AES128-SHA256. TLS 1.3 suites keep their names.
+ */
 function openSslName(suite: string): string {
   if (!suite.includes('_WITH_')) return suite;
   return suite.replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=AES)_|(?<=POLY1305)_SHA256/g, '').replaceAll('_', '-');
@@ -243,9 +247,9 @@ function openSslName(suite: string): string {
 export interface Tls {
   /** The prefix of the settings, such as `ssl.quorum`, for error messages. */
   readonly prefix: string;
-  /** Called for each handshake, because the key files may have been reloaded. */
+  /** Returns the current TLS context. Called for each handshake, because the key files may have been reloaded. */
   readonly context: (role?: 'dialing') => SecureContext;
-  /** Lets a client thread build an equivalent context. */
+  /** Options from which a worker thread builds its own copy of the TLS context. */
   readonly contextOptions: () => SecureContextOptions;
   readonly clientAuth: 'none' | 'want' | 'need';
   readonly verifiesHosts: boolean;

@@ -41,7 +41,7 @@ export function clientAcceptor(config: Config, users: () => Users | undefined): 
   );
 }
 
-/** Undefined when nothing configures SASL for clients. Throws ConfigError. */
+/** Loads the SASL users of clients; undefined if client SASL is not configured. Throws ConfigError. */
 export function loadClientUsers(config: Config): Users | undefined {
   const { jaasFile, saslSection, usersFile, saslSuperPassword, imageLogins } = config;
   const sources: Users[] = [];
@@ -85,7 +85,7 @@ const usersOf = (logins: readonly ImageLogin[], service: SaslService): Users =>
 
 function sectionOf({ jaasFile: file = '', jaasProperties }: Config, section: string): Options | undefined {
   const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
-  // Installations of Kafka name its PlainLoginModule, and ZooKeeper reads the same options from it.
+  // Accept PlainLoginModule too: Kafka setups use it, and ZooKeeper reads its options like DigestLoginModule's.
   const other = modules?.find(({ name }) => !/\.(Digest|Plain)LoginModule$/.test(name));
   if (other !== undefined)
     throw unusable(

@@ -1,4 +1,4 @@
-// Keys, certificates and users come from files that an operator replaces while the server runs.
+// Reloads keys, certificates and users when an operator replaces their files while the server runs.
 
 import { readFileSync, statSync } from 'node:fs';
 import { ConfigError } from '../config/load.ts';
@@ -6,7 +6,10 @@ import type { Logger } from '../logging/logger.ts';
 import { EncodingError, decodeText } from '../text.ts';
 import type { InvalidText } from '../text.ts';
 
-/** Retries a rejected file: a certificate may become valid with time, and the repeated error reminds the operator. */
+/**
+ * Interval between attempts to load a rejected file: a certificate may become valid with time, and the repeated error
+ * reminds the operator.
+ */
 const retryMs = 60_000;
 const fileBytesMax = 64 << 20;
 
@@ -39,7 +42,7 @@ export function readSecurityText(file: string, invalid: InvalidText, bytes = rea
 /** The last valid content of a set of files. Polls, because file events miss the symlink swap of a Kubernetes secret. */
 export class WatchedFiles<T> {
   value: T;
-  /** Defined while the current files are rejected and `value` comes from older ones. */
+  /** Why the last reload failed. While it is set, `value` still comes from the last valid version of the files. */
   problem: string | undefined;
   readonly #what: string;
   readonly #files: readonly string[];
@@ -85,6 +88,6 @@ function versionOf(file: string): string {
     const { ino, size, ctimeMs } = statSync(file);
     return `${ino} ${size} ${ctimeMs}`;
   } catch {
-    return 'missing'; // `load` reports the cause
+    return 'missing'; // the attempt to load the file reports why it is inaccessible
   }
 }

@@ -83,7 +83,7 @@ export function isCrlOf(crl: Buffer, { raw }: X509Certificate): boolean {
   return nameIn(crl, 1) === nameIn(raw, 3);
 }
 
-/** Node leaves out the fields that a certificate lacks, whatever its types say. */
+/** Certificate fields, made optional: Node omits those that a certificate lacks, despite its type declarations. */
 type Fields = Partial<Pick<X509Certificate, 'subject' | 'subjectAltName' | 'keyUsage'>>;
 
 const serverAuth = '1.3.6.1.5.5.7.3.1';
@@ -98,7 +98,10 @@ export const canServe = ({ keyUsage = [serverAuth] }: Fields): boolean =>
 export const canDial = ({ keyUsage = [clientAuth] }: Fields): boolean =>
   keyUsage.includes(clientAuth) || keyUsage.includes(anyPurpose);
 
-/** Java accepts anyExtendedKeyUsage in place of a purpose. OpenSSL does not. */
+/**
+ * True if the certificate's extended key usage excludes `purpose`. Unlike Java, OpenSSL does not accept
+ * anyExtendedKeyUsage as a substitute.
+ */
 export const lacksPurpose = ({ keyUsage }: Fields, purpose: 'serverAuth' | 'clientAuth'): boolean =>
   keyUsage?.includes({ serverAuth, clientAuth }[purpose]) === false;
 
@@ -109,14 +112,14 @@ const isNamedBySubject = ({ subjectAltName = '', keyUsage = [serverAuth] }: Fiel
 /** The host names and addresses of a certificate. */
 export function hostsOf(certificate: Fields): string[] {
   const { subjectAltName = '', subject = '' } = certificate;
-  // Node quotes and escapes an entry with a comma in it, so none can pose as two.
+  // Splitting the alternative names at commas is safe: Node quotes and escapes a name that contains a comma.
   const found = isNamedBySubject(certificate)
     ? subject.matchAll(/^CN=([\w.:*-]+)$/gm)
     : subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,"]+)/g);
   return Array.from(found, ([, host]) => host);
 }
 
-/** As in Java, the common name counts if the certificate has no DNS name. */
+/** True if the certificate is valid for `host`. As in Java, the common name counts if there is no DNS name. */
 export function namesHost(certificate: X509Certificate, host: string): boolean {
   const bare = host.replace(/\.$|%.*/, '');
   if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined || hostsOf(certificate).includes(bare);
@@ -133,7 +136,10 @@ export const namesOf = (certificate: Fields): string[] =>
 
 const lookupsMax = 32;
 
-/** ZooKeeper's rule: one wildcard, for any characters within a label. OpenSSL's is stricter. */
+/**
+ * Matches a host against a certificate name as ZooKeeper does: one wildcard stands for any characters within a label.
+ * OpenSSL's rule is stricter.
+ */
 function matchesName(pattern: string, host: string): boolean {
   const parts = pattern.split('*');
   if (parts.length !== 2) return pattern === host;

@@ -16,11 +16,11 @@ import { errorCode, temporaryName } from './node-files.ts';
 
 const prefix = 'corral-lock.';
 const tries = 5;
-/** Maximum random backoff. Exceeds the time between creating a socket and probing the others. */
+/** Maximum random delay before retrying the lock. It exceeds the time that one attempt to lock takes. */
 const backoffMsMax = 200;
 /** Timeout for reading the holder's pid. A busy or suspended server does not reply, but still holds the lock. */
 const queryTimeoutMs = 1000;
-/** Longest path of a socket. */
+/** Maximum length of a Unix socket path. */
 const pathBytesMax = 103;
 
 export class DataDirInUse extends Error {
@@ -77,7 +77,7 @@ export async function lockDataDirs(
 }
 
 export interface DataDirHolder {
-  /** Undefined if the server runs in another pid namespace or does not reply. */
+  /** The pid of the server that holds the lock; undefined if it is in another pid namespace or does not reply. */
   readonly pid: number | undefined;
 }
 
@@ -113,7 +113,7 @@ function startOf(pid: string): string {
   }
 }
 
-/** A directory under a name that is short enough for sockets. */
+/** A directory to lock, and a path to it that fits the length limit of Unix socket paths. */
 interface LockDir {
   readonly dir: string;
   readonly short: string;
@@ -136,7 +136,7 @@ async function createLockSocket({ dir, short }: LockDir): Promise<{ socket: Serv
   const temporary = path.basename(temporaryName(name));
   const self = `${process.pid} ${startOf('self')}\n`;
   const socket = createServer((connection) => {
-    connection.on('error', () => undefined); // a probe disconnects immediately
+    connection.on('error', () => undefined); // a process that only tests the lock disconnects at once
     connection.end(self);
   });
   try {
@@ -149,7 +149,7 @@ async function createLockSocket({ dir, short }: LockDir): Promise<{ socket: Serv
     return undefined;
   }
   fs.renameSync(path.join(dir, temporary), path.join(dir, name));
-  socket.on('error', () => undefined); // the lock holds as long as the socket exists
+  socket.on('error', () => undefined); // ignore errors: the lock holds as long as the socket exists
   socket.unref();
   return { socket, name };
 }
@@ -161,7 +161,7 @@ async function isAnyHeld(lockDir: LockDir, except = ''): Promise<boolean> {
     try {
       fs.rmSync(path.join(lockDir.dir, name), { force: true });
     } catch {
-      // A stale socket of another user may not be removable. It is harmless.
+      // Ignore the failure: another user's stale lock socket may not be removable, and it is harmless.
     }
   }
   return false;

@@ -7,7 +7,7 @@ import type { Logger } from '../logging/logger.ts';
 
 const checkEveryMs = 1000;
 
-/** Checks the files periodically. Returns a function that stops the checks. */
+/** Periodically checks for deleted or replaced data files. Returns a function that stops the checks. */
 export function guardFiles(disk: Disk, writeSnapshot: () => Promise<unknown>, logger: Logger): () => void {
   let isBusy = false;
   /** Deleted files whose replacement snapshot was canceled. The next check retries it. */

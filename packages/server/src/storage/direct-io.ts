@@ -18,7 +18,7 @@ let spare: ArrayBuffer | undefined;
 export class Stage {
   readonly zeros: Uint8Array;
   readonly #bytes: Uint8Array<ArrayBuffer>;
-  /** `#bytes` begins with the file's content from `#start`, which is aligned, to `#end`. */
+  /** File offsets of the data at the beginning of `#bytes`. `#start` is block-aligned. */
   #start = 0;
   #end = 0;
 
@@ -42,7 +42,7 @@ export class Stage {
         this.#end += piece.length;
         from += piece.length;
         if (from === part.length) break;
-        // The last block stays, because the next append may begin in it.
+        // Write all but the last block and keep that one buffered, because the next append may begin in it.
         yield [this.#start, this.#bytes.subarray(0, stageBytes - blockBytes)];
         this.#bytes.copyWithin(0, stageBytes - blockBytes);
         this.#start = this.#end - blockBytes;
@@ -54,7 +54,9 @@ export class Stage {
 
   #rewind(position: number): void {
     if (position < this.#start || position > this.#end)
-      throw new Error(`append at ${position} is outside the end of the log (${this.#start} to ${this.#end})`);
+      throw new Error(
+        `append at offset ${position} is outside the end of the log (bytes ${this.#start} to ${this.#end})`,
+      );
     const start = position - (position % blockBytes);
     this.#bytes.copyWithin(0, start - this.#start, position - this.#start);
     this.#start = start;
@@ -67,7 +69,10 @@ export class Stage {
   }
 }
 
-/** A buffer for O_DIRECT writes; undefined on other file systems, or if WebAssembly memory is unavailable. */
+/**
+ * Allocates a buffer for O_DIRECT writes to `path`. Undefined unless the file is on ext4 or XFS with 4 KiB blocks on
+ * Linux, and WebAssembly memory is available.
+ */
 export async function stageFor(path: string): Promise<Stage | undefined> {
   try {
     const { type, bsize } = await statfs(path);

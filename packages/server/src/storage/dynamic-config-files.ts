@@ -48,7 +48,7 @@ export class DynamicConfig {
   /** Removes only the keys that moved to the dynamic file; all other lines are preserved. */
   #rewriteStatic(dynamicFile: string, config: EnsembleConfig): void {
     const original = this.#read(this.#staticFile) ?? Buffer.alloc(0);
-    // One character for each byte, so that lines in any 8-bit encoding are written back unchanged.
+    // Decode zoo.cfg as Latin-1 (one character per byte), so that lines in any 8-bit encoding survive the rewrite.
     const before = toUtf8(this.#staticFile, original).toString('latin1');
     const ownPort = config.members.get(this.#sid)?.client;
     const kept = splitLines(before).filter(

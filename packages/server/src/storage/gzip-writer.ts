@@ -4,13 +4,13 @@
 import { promisify } from 'node:util';
 import { constants, crc32, deflateRaw } from 'node:zlib';
 
-/** Node's thread pool has four threads, and one must always be free for the transaction log. */
+/** Chunks compressed at once. Node's thread pool has four threads, and one must stay free for the transaction log. */
 const concurrencyMax = 2;
 /** The gzip header: deflate, no file name, no mtime, fastest level, unknown OS. */
 const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 4, 0xff);
-/** An empty block that is marked as the last. */
+/** An empty final deflate block, which ends the compressed stream. */
 const lastBlock = [3, 0];
-/** Room for output beyond the size of the input, so that one trip to the pool is enough. */
+/** Extra output space beyond the input size, so that zlib compresses a chunk in a single thread pool task. */
 const slackBytes = 1024;
 
 const deflate = promisify(deflateRaw);
@@ -27,7 +27,7 @@ export class GzipWriter {
     this.#append = append;
   }
 
-  /** The caller must not modify the bytes before `end`. */
+  /** Queues bytes for compression. The caller must not modify them until `end` has finished. */
   async write(bytes: Uint8Array): Promise<void> {
     if (bytes.length === 0) return;
     this.#crc = crc32(bytes, this.#crc);

@@ -10,12 +10,18 @@ export const lastRestoreFile = 'lastRestore';
 
 const fileIn = (snapDir: string): string => path.join(snapDir, lastRestoreFile);
 
-/** Call before the restored tree is durable: recording a restore that then fails only hides some history. */
+/**
+ * Records the zxid of a snapshot restore. Call it before the restored tree is durable: if the restore then fails, the
+ * only harm is that the HTTP API hides older transactions.
+ */
 export function writeLastRestore(snapDir: string, zxid: number): void {
   new NodeFiles().writeDurably(fileIn(snapDir), encodeText(`${zxid}\n`));
 }
 
-/** 0 if there was no restore. Returns `lastZxid` if the file is corrupt or holds a later zxid. */
+/**
+ * Reads the zxid of the last restore from a snapshot: 0 if there was none, and `lastZxid` if the file that records it
+ * is corrupt or holds a later zxid.
+ */
 export function readLastRestore(snapDir: string, lastZxid: number): number {
   if (!existsSync(fileIn(snapDir))) return 0;
   const text = readFileSync(fileIn(snapDir), 'utf8');

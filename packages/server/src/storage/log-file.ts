@@ -27,7 +27,7 @@ interface Descriptors {
   readonly plain: number;
   /** File descriptor for appends. O_DSYNC makes each write durable without a separate fsync. */
   readonly append: number;
-  /** Opened without O_DSYNC, so that preallocation syncs only once per step. */
+  /** File descriptor for preallocation. It lacks O_DSYNC, so that each chunk of zeros is synced only once. */
   readonly fill: number;
 }
 
@@ -42,7 +42,7 @@ export class NodeLogFile implements LogFile {
   readonly #options: LogFileOptions;
   readonly #identity: Identity;
   readonly #fds: Descriptors;
-  /** Present if the file is written with O_DIRECT. `#end` and `#filledTo` are then multiples of a block. */
+  /** The aligned buffer for O_DIRECT writes, if they are used. `#end` and `#filledTo` are then block-aligned. */
   readonly #stage: Stage | undefined;
   /** End offset of the written records; never above `#filledTo`. */
   #end = 0;
@@ -97,7 +97,7 @@ export class NodeLogFile implements LogFile {
   #write(position: number, parts: readonly Uint8Array[], done: Done): void {
     const end = parts.reduce((sum, part) => sum + part.length, position);
     if (this.#filling && end > this.#filledTo) {
-      // The preallocation in progress would overwrite this data.
+      // Defer the write: the preallocation in progress would overwrite it with zeros.
       this.#afterFilling = () => this.#write(position, parts, done);
       return;
     }
@@ -119,7 +119,7 @@ export class NodeLogFile implements LogFile {
     });
   }
 
-  /** Continues after a short write, which either succeeds or yields the actual error. */
+  /** Writes all of `bytes`. After a short write it retries the rest, which succeeds or yields the actual error. */
   #writeAll(position: number, bytes: Uint8Array, done: Done): void {
     fs.write(this.#fds.append, bytes, 0, bytes.length, position, (error, count) => {
       if (error) done(error);
@@ -137,7 +137,7 @@ export class NodeLogFile implements LogFile {
     done(this.#failure);
   }
 
-  /** Preallocates the next step when less than half a step is left. */
+  /** Extends the file by another chunk of zeros when less than half a chunk of preallocated space is left. */
   #preallocate(): void {
     if (!this.#fillEnabled || this.#filling || this.#appendBytes > filledAppendBytesMax) return;
     const step = Math.min(Math.max(fillBytesMin, this.#filledTo), fillBytesMax, this.#options.preallocBytes);

@@ -9,9 +9,9 @@ import type { LogRecord, NamedFile } from '@corral/core';
 import { zxidOf } from '@corral/protocol';
 import { errorCode } from './node-files.ts';
 
-/** Records that are read and decoded in one turn of the event loop. A single record may be larger. */
+/** Bytes of log records to read and decode per event loop turn. A single record may exceed this limit. */
 const sliceBytes = 64 << 10;
-/** Indexing reads only record headers, so it can process more per turn. */
+/** Bytes per read while indexing a log. It can be large, because indexing parses only record headers. */
 const indexReadBytes = 512 << 10;
 /** Offset of the zxid in a record. */
 const zxidAt = recordPrefixBytes + 12;
@@ -57,7 +57,7 @@ class FileIndex {
   readonly extents: Extent[] = [];
   #growing: Promise<unknown> = Promise.resolve();
 
-  /** Indexes up to `upTo`, which must be durable: later records may be half written. Calls are serialized. */
+  /** Indexes records up to zxid `upTo`, which must be durable: later ones may be half written. Calls are serialized. */
   extend(handle: FileHandle, upTo: number): Promise<void> {
     const done = this.#growing.then(() => this.#extend(handle, upTo));
     this.#growing = done.catch(() => undefined);
@@ -74,7 +74,7 @@ class FileIndex {
     }
   }
 
-  /** Returns false at the end of the records. `bytes` needs to contain only the header of a record. */
+  /** Indexes the records whose headers are in `bytes`. Returns false when there are no more records to index. */
   #add(bytes: Buffer, offset: number, size: number, upTo: number): boolean {
     let extent = this.extents.at(-1);
     let at = 0;
@@ -110,7 +110,10 @@ export class LogReader {
     return files;
   }
 
-  /** The slices that overlap a span. `upTo` must be applied already. A file that is purged meanwhile is left out. */
+  /**
+   * Yields the runs of log records that overlap a zxid range, skipping files that are purged meanwhile. The server must
+   * already have applied `span.upTo`.
+   */
   async *slices(span: Span, order: 'oldest' | 'newest'): AsyncGenerator<Slice> {
     const files = (await this.files()).filter(
       ({ zxid }, i, all) => zxid <= span.upTo && (all.at(i + 1)?.zxid ?? Infinity) > span.after + 1,
@@ -137,7 +140,10 @@ export class LogReader {
 
 const readers = new WeakMap<object, LogReader>();
 
-/** One reader per tree, because a server replaces its tree whenever it truncates its log. */
+/**
+ * The cached log reader for a data tree. A server replaces its tree when it truncates its log, so a reader with a stale
+ * index is never reused.
+ */
 export function readerOf(tree: object, dir: string): LogReader {
   if (!readers.has(tree)) readers.set(tree, new LogReader(dir));
   return readers.get(tree)!;

@@ -18,7 +18,7 @@ export class LoopStalls {
     this.#wait();
   }
 
-  /** Returns the milliseconds stalled since `begin`. */
+  /** Returns the milliseconds for which the event loop was stalled since `begin`. */
   end(): number {
     this.#isWatching = false;
     this.#measureLag();

@@ -56,7 +56,7 @@ export class NodeFiles implements Files {
           writeFully(fd, this.read(file, at, Math.min(chunkBytes, size - at)), at);
       });
     } catch (error) {
-      // A full disk is a common cause of a torn log, and must not keep the server from starting.
+      // No space for a copy, so truncate in place: a full disk often causes a torn log, and must not prevent startup.
       if (!['ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '')) throw error;
       withFile(file, 'r+', (fd) => {
         fs.ftruncateSync(fd, size);

@@ -124,7 +124,7 @@ export class NodeStorage implements Storage {
   }
 }
 
-/** Written under a temporary name and then renamed. Compressed if the final name ends in .gz. */
+/** A file that is written under a temporary name and then renamed. Compressed if the final name ends in .gz. */
 class AtomicFile implements NewFile {
   readonly #path: string;
   readonly #temporary: string;
@@ -159,7 +159,7 @@ class AtomicFile implements NewFile {
     this.#written += bytes.length;
   }
 
-  /** Also verifies the size, because older data may be purged once this file exists. */
+  /** Syncs the file and verifies its size on disk, because older data may be purged once this file exists. */
   sync(): Task<number> {
     return task(async () => {
       await this.#gzip?.end();

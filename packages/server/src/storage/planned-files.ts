@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import type { Files } from '@corral/core';
 import type { NodeFiles } from './node-files.ts';
 
-/** New bytes, or the first `end` bytes of a real file, since a log may not fit in memory. */
+/** A file's planned content: new bytes, or the first `end` bytes of a real file (a log may not fit in memory). */
 type Content = Uint8Array | { readonly path: string; readonly end: number };
 
 const whole = (file: string): Content => ({ path: file, end: Infinity });

@@ -16,7 +16,7 @@ export interface PurgeOptions extends HistoryDirs {
   readonly keep: number;
 }
 
-/** Safe to use whether or not a server is running on the directory. */
+/** Deletes old snapshots and transaction logs. Safe to use while a server is running on the directory. */
 export class Purger {
   readonly #storage = new NodeStorage();
   readonly #dirs: HistoryDirs;
@@ -35,13 +35,13 @@ export class Purger {
     return obsoleteFiles(this.#storage.files, this.#dirs, this.#keep, good);
   }
 
-  /** Returns the deleted paths. */
+  /** Deletes old snapshots and transaction logs, and returns their paths. */
   run(): Promise<readonly string[]> {
     return promised((done) => run(purge(this.#storage, this.#dirs, this.#keep), done));
   }
 }
 
-/** Purges at intervals of this many hours, 0 for never. Returns a function that stops it. */
+/** Calls `purgeNow` every `intervalHours` (never if 0). Returns a function that stops the timer. */
 export function startPurging(intervalHours: number, purgeNow: () => void): () => void {
   if (intervalHours <= 0) return () => undefined;
   purgeNow();

@@ -6,7 +6,7 @@ import snappy from 'snappyjs';
 
 const magic = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
 const versionsSupported = 1;
-/** Java writes 32 KiB blocks; a damaged length must not ask for gigabytes. */
+/** Limit on a block's declared length, so that a corrupt one cannot allocate gigabytes. Java writes 32 KiB blocks. */
 const blockBytesMax = 1 << 26;
 
 /** The next bytes of a file, fewer only at its end. They are valid until the next call. */

@@ -6,12 +6,12 @@ import { Gunzip } from 'minizlib';
 import { unpackSnappyStream } from './snappy-stream.ts';
 import type { ReadNext } from './snappy-stream.ts';
 
-/** Small enough to stay in the CPU cache during the several passes over a chunk. */
+/** Read size for uncompressed snapshots. Small enough to stay in the CPU cache across several passes. */
 const plainBytes = 1 << 17;
-/** Deflate compresses at most about 1000:1, so this expands to at most 32 MB. */
+/** Read size for gzip snapshots. Deflate compresses at most about 1000:1, so one read expands to at most 32 MB. */
 const compressedBytes = 1 << 15;
 
-/** `extension` includes the dot. A chunk is valid until the next one is requested. */
+/** Yields a snapshot's bytes, decompressed as `extension` (".gz", say) requires. Each chunk is valid until the next. */
 export function snapshotChunks(extension: string, read: ReadNext): Iterable<Uint8Array> {
   if (extension === '.gz') return gunzip(read);
   return extension === '.snappy' ? unpackSnappyStream(read) : pieces(read, plainBytes);
@@ -21,7 +21,7 @@ function* pieces(read: ReadNext, length: number): Iterable<Uint8Array> {
   for (let piece = read(length); piece.length > 0; piece = read(length)) yield piece;
 }
 
-/** Uses minizlib because Node's zlib streams are asynchronous. */
+/** Decompresses gzip synchronously. Uses minizlib because Node's zlib streams are asynchronous. */
 function* gunzip(read: ReadNext): Iterable<Uint8Array> {
   const unpacked: Uint8Array[] = [];
   const stream = new Gunzip({});

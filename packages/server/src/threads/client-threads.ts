@@ -24,7 +24,7 @@ export interface ThreadOptions {
   readonly failed: (reason: string) => void;
 }
 
-// Always the compiled file, even when running from source: a worker has no TypeScript loader.
+// Path of the worker script. Always the compiled file, because a worker has no TypeScript loader.
 const file = new URL('../../dist/threads/worker.js', import.meta.url);
 
 function startWorker(workerData: ThreadData): Worker {
@@ -121,7 +121,7 @@ export class ClientThreads implements Sockets {
           thread.closed(serial);
           reject(outcome.reason === undefined ? new NothingSent() : new Error(outcome.reason));
         } else if (isAborted) open(-1, { received: ignore, drained: ignore, answered: ignore, closed: ignore });
-        else resolve({ tlsInfo: outcome.tlsInfo, open }); // continuations run before the thread's next message is read
+        else resolve({ tlsInfo: outcome.tlsInfo, open }); // the caller resumes before the thread's next message is read
       }),
     );
     return { caller: { remoteAddress, destroy, on: ignore }, done };
@@ -157,7 +157,10 @@ export class ClientThreads implements Sockets {
     thread.post({ kind: 'tls', tls, options: contextOptions() });
   }
 
-  /** Flushes output and closes all sockets. Close the data files first: stale handles may share their descriptor numbers. */
+  /**
+   * Flushes output, closes all sockets and stops the threads. Close the data files first: closing a stale socket handle
+   * would close a file that has reused its descriptor number.
+   */
   async stop(): Promise<void> {
     for (const thread of this.#threads) {
       thread.channel.outbox.send();

@@ -16,9 +16,9 @@ interface Handle {
 const sweepEveryMin = 32;
 
 export class Descriptors {
-  /** Stale handles by descriptor number. The other thread has closed their sockets. */
+  /** Handles whose sockets a client thread has already closed, by file descriptor number. */
   readonly #spent = new Map<number, Handle[]>();
-  /** Handles to retire before the next sweep. Grows with the cost of the last sweep, to amortize it. */
+  /** How many more sockets may close before `sweep` runs. Grows with the cost of the last sweep, to amortize it. */
   #untilSweep = sweepEveryMin;
 
   /** Number of handles that wait to be closed. */
@@ -43,7 +43,10 @@ export class Descriptors {
     if (--this.#untilSweep === 0) setImmediate(() => this.sweep());
   }
 
-  /** Closes the handles whose numbers are free. The kernel allocates the lowest free number, so lower ones are held open. */
+  /**
+   * Closes the stale handles whose file descriptor numbers are unused. To occupy such a number first, it opens all
+   * lower free ones too, because the kernel always allocates the lowest.
+   */
   sweep(): void {
     const held: number[] = [];
     let highest = -1;
@@ -57,7 +60,7 @@ export class Descriptors {
         if (handles?.length === 0) this.#spent.delete(fd);
       }
     } catch {
-      // Out of file descriptors. The next sweep retries.
+      // Out of file descriptors. The next call of `sweep` closes the remaining handles.
     }
     for (const fd of held) closeSync(fd);
     this.#untilSweep = Math.max(sweepEveryMin, held.length);

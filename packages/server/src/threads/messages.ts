@@ -12,7 +12,7 @@ export interface ThreadData {
 
 export type ToThread =
   | Uint8Array
-  /** The thread owns this socket from now on, and answers with the outcome of its handshake, if it has one. */
+  /** Hands a socket to the client thread, which replies with the outcome of the TLS handshake, if there is one. */
   | { readonly kind: 'take'; readonly serial: number; readonly fd: number; readonly tlsMode: TlsMode | 'plain' }
   /** Aborts a pending handshake. */
   | { readonly kind: 'abort'; readonly serial: number }

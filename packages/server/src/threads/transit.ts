@@ -2,7 +2,7 @@
 // thread blocks until the thread catches up. A client thread never blocks on the main thread.
 
 const bytesMax = 32 << 20;
-/** Bounds the wait, because the main thread learns of a crashed thread only through its event loop. */
+/** Longest time that the main thread blocks on a client thread. While blocked, it cannot see the thread crash. */
 const waitMsMax = 1000;
 
 export class Transit {

@@ -39,12 +39,12 @@ const pacer = new Pacer();
 const sockets = new Map<number, Socket>();
 let tls: Tls | undefined;
 
-/** `read` attaches the receive callback and returns the socket to use. */
+/** Serves a client socket on this thread. `read` attaches the receive callback and returns the socket. */
 function serve(serial: number, read: (received: Received) => Socket): void {
   const socket = read((bytes, count) => thread.received(client, bytes, 0, count));
   const client = thread.opened(serial, new ClientConnection(serial, socket));
   sockets.set(serial, socket);
-  socket.allowHalfOpen = true; // the reply to the client's last bytes is still to come from the main thread
+  socket.allowHalfOpen = true; // the main thread may still reply after the client has stopped sending
   socket.on('error', () => socket.destroy());
   socket.on('drain', () => thread.drained(client));
   socket.on('end', () => thread.ended(client));
