@@ -1,8 +1,8 @@
-// Types of earlier releases.
+// Types exported by earlier Corral releases, kept for backward compatibility.
 
 import type { Context as RunContext } from './lib/context.ts';
 
-/** The parts of the process that a command may use. `run` also accepts a context without `written`. */
+/** The I/O streams, environment and signals that a CLI command may use. `run` also accepts one without `written`. */
 export interface Context extends RunContext {
   /** Resolves once stdout is flushed; rejects on a write error. */
   written(): Promise<void>;

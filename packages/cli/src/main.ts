@@ -72,7 +72,8 @@ if (process.pid === 1)
       if (process.listenerCount(signal) === 1) process.exit(code);
     });
 
-// The single executable is CommonJS, which has no await at the top level. A command that never settles has failed.
+// Preset a failure exit code, in case the command's promise never settles. Top-level await is not available: the single
+// executable is CommonJS.
 process.exitCode = exitCodes.failed;
 void withNameLookups(isServer ? 'server' : 'command', main).then((code) => {
   // After a second stop signal, pending work must not keep the server alive.

@@ -56,7 +56,7 @@ function serverHint(error: unknown, program: Command): string | undefined {
   return source !== undefined && isUnreachable ? `--server is set by ${source}` : undefined;
 }
 
-/** The equivalents of zkCli commands. */
+/** Maps zkCli command names to the equivalent corral commands, for hints. */
 const zkCliEquivalents = new Map(
   Object.entries({
     addWatch: 'watch -R',
@@ -130,7 +130,7 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
     );
   globalOptions(program);
   program.hook('preAction', async (_, action) => {
-    // `context rm` must work when the password command of the context in use does not.
+    // Skip credentials for offline commands: `context rm` must work even if a saved password command fails.
     if (neverConnects(action)) return;
     const { context: name, auth } = program.opts<{ context?: string; auth: string[] }>();
     const server =

@@ -31,7 +31,7 @@ export interface MemberQuery {
   readonly adminMs: number;
 }
 
-/** Keys of the word `conf`, with their names in the AdminServer's `configuration`. */
+/** Maps the keys of the four-letter word `conf` to their names in the AdminServer's `configuration` response. */
 const runtimeSettings = {
   tickTime: 'tick_time',
   maxClientCnxns: 'max_client_cnxns',

@@ -63,7 +63,7 @@ export async function checkGuessedAdmin(guessed: Port, named: readonly Port[], q
   const { at, answer } = await askCommand(guessed, 'configuration', queryMs);
   if (typeof answer?.client_port !== 'number') return;
   const reported = [answer.client_port, (answer as { secure_client_port?: unknown }).secure_client_port];
-  // Port 0 is assigned by the OS, so it cannot be compared.
+  // A server that reports port 0 got its port from the OS, so skip the port comparison.
   if (reported.includes(0) || here.some(({ port }) => reported.includes(port))) return;
   const ports = reported.filter((port): port is number => typeof port === 'number' && port > 0).join(' and ');
   const which =

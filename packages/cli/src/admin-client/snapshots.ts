@@ -55,7 +55,7 @@ export async function saveSnapshot(
   if (!isDir && target.endsWith('/')) throw new UsageError(`there is no directory ${target}: create it first`);
   const directory = isDir ? target : dirname(target);
   await stat(directory);
-  // Fail before the download rather than after it.
+  // Check for an existing target file now, to avoid failing after a long download.
   if (!isDir && !replace) await requireAbsent(target);
   const response = await request(adminRequest);
   const reported = zxidOf(response);
@@ -70,7 +70,7 @@ export async function saveSnapshot(
     const zxid = lastZxid === undefined ? reported : `0x${lastZxid.toString(16)}`;
     const file = isDir ? join(directory, `snapshot.${reported.replace(/^0x/, '')}`) : target;
     if (replace) await rename(partial, file);
-    // A valid snapshot with the same zxid holds the same state, so finding one is not an error.
+    // If the target directory already has a valid snapshot with this zxid, keep it: it holds the same state.
     else if (!isDir || !isWhole(file)) await keepAs(file, partial).catch(refuseToReplace(file));
     return { file, zxid, nodes, bytes: (await stat(file)).size };
   } finally {
@@ -100,7 +100,7 @@ const refuseToReplace =
     throw new UsageError(`${file} exists already: --force replaces it`);
   };
 
-/** Validates the header, because it becomes part of a file name. */
+/** Reads the zxid from the `last_zxid` HTTP header, and validates it because it becomes part of a file name. */
 function zxidOf(response: Response): string {
   const reported = response.headers.get('last_zxid') ?? '';
   if (/^0x[0-9a-f]{1,16}$/.test(reported)) return reported;

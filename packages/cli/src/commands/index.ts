@@ -13,7 +13,7 @@ interface CommandRow {
 
 type Loaded = Readonly<Record<string, Register>>;
 
-/** Uses the module's `register…` export, found by prefix because a bundler may add other exports. */
+/** Builds a command table entry. The module's `register…` export is found by prefix, as a bundler may add exports. */
 const row = (group: string, name: string, load: () => Promise<Loaded>): CommandRow => ({
   group: `${group}:`,
   name,

@@ -37,7 +37,7 @@ export function home(): string {
 export const contextsFile = ({ env }: Context): string =>
   env['CORRAL_CONFIG'] ?? join(env['XDG_CONFIG_HOME'] ?? join(home(), '.config'), 'corral', 'contexts.json');
 
-/** Entries are checked when they are used, so that a broken one can be removed and does not block the others. */
+/** Reads the saved contexts. Each is validated only when used, so a broken one can be removed and blocks no other. */
 export async function readContexts(context: Context): Promise<SavedContexts> {
   const file = contextsFile(context);
   let saved: unknown;
@@ -89,7 +89,7 @@ const connectionWords = /^ca(file)?$|^port|server|host|root|path|user|pass|^auth
 
 const isEntryAnnotation: AnnotationTest = (key, { user, passwordEnv, passwordCommand, [key]: value }) => {
   const lacksUser = user === undefined && (passwordEnv ?? passwordCommand) !== undefined;
-  // A boolean or an object is never a note: its key may be a misspelling of `sasl` or `tls`.
+  // Never ignore an unknown key with a boolean or object value: it may be a misspelling of `sasl` or `tls`.
   return !lacksUser && !connectionWords.test(key) && typeof value !== 'boolean' && !isRecord(value);
 };
 

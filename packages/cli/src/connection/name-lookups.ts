@@ -1,4 +1,4 @@
-// Sends every name lookup of the corral process through the shared resolver.
+// Routes every DNS lookup of the corral process through Corral's process-wide resolver.
 
 import dns from 'node:dns';
 import { isIP } from 'node:net';
@@ -7,7 +7,7 @@ import { isSea } from 'node:sea';
 import { runInThisContext } from 'node:vm';
 import { lookupProgram, systemNames } from '@corral/protocol';
 
-/** The single executable has no `node -e`, so it starts itself with this argument. */
+/** Argument that starts corral as a DNS lookup subprocess. The single executable cannot use `node -e` for that. */
 const childFlag = '--lookup-process';
 
 /** Runs `main`, unless this process was started to look up names for its parent. */
@@ -19,7 +19,7 @@ export async function withNameLookups(role: 'server' | 'command', main: () => Pr
   const { pool, lookup } = systemNames(process);
   if (isSea()) pool.command = [process.execPath, childFlag];
   if (role === 'command') pool.isIsolated = true;
-  // fetch has no option for the lookup; like all sockets, it calls dns.lookup.
+  // Replace dns.lookup globally: fetch resolves host names through it and has no option for a custom resolver.
   pool.dnsLookup = dns.lookup;
   const direct: LookupFunction = dns.lookup;
   const shared: LookupFunction = (host, options, done) =>

@@ -14,9 +14,9 @@ export interface Target {
   readonly auth: NonNullable<ClientOptions['auth']>;
   readonly sasl?: DigestMd5Options | undefined;
   readonly tls: ClientOptions['tls'];
-  /** The context that supplied the credentials and certificates. */
+  /** Name of the saved connection (`corral context`) that supplied the credentials and certificates. */
   readonly context?: string | undefined;
-  /** The context or variable that chose `server`; undefined for --server and for the default. */
+  /** The saved context or environment variable that supplied `server`; undefined for --server and for the default. */
   readonly serverSource?: string | undefined;
 }
 
@@ -95,7 +95,7 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
       throw new UsageError(`the password of ${user} is expected in ${passwordEnv}, which is not set`);
     return found;
   }
-  if (passwordCommand === undefined) throw new UsageError(`the context names the user ${user} but no password`);
+  if (passwordCommand === undefined) throw new UsageError(`the saved context names the user ${user} but no password`);
   try {
     const { stdout } = await promisify(exec)(passwordCommand, { encoding: 'buffer' });
     return decodeFile(`the password of ${user}`, stdout).trimEnd();
@@ -111,7 +111,7 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
   }
 }
 
-/** Reads the files of a context. Throws UsageError, which names the file, when they cannot be used. */
+/** Reads the TLS files of a saved context. Throws a UsageError that names any unusable file. */
 export async function savedTls({ tls }: SavedContext, context: Context): Promise<ClientOptions['tls']> {
   if (tls === undefined) return undefined;
   if (tls.properties !== undefined) {

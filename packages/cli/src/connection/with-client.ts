@@ -23,7 +23,7 @@ export const globalsOf = (command: Command): GlobalOptions => command.optsWithGl
 /** Packet size limits far above the client's defaults, so that only the server's jute.maxbuffer applies. */
 export const frameLimits = { maxRequestBytes: 256 << 20, maxReplyBytes: 256 << 20 };
 
-/** Reconnect attempts of a short command. Even a healthy server disconnects on an oversized or unknown request. */
+/** Reconnect limit for one-shot commands. Even a healthy server disconnects on an oversized or unknown request. */
 export const reconnectsMax = 8;
 const reconnectStepMs = 20;
 

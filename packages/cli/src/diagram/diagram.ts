@@ -25,14 +25,14 @@ export const phaseName = (phase: Phase, localize: Localize): string => localize(
 export interface Arrow {
   /** Index of the receiver's lane. */
   readonly to: number;
-  /** Index of the last step before the packet arrives, or why it does not. */
+  /** Index of the last diagram step before the packet arrives; 'lost' or 'under way' if it has not arrived. */
   readonly arrival: number | 'lost' | 'under way';
 }
 
 export interface Step {
-  /** Formatted for display, with its unit. */
+  /** The time of the step, formatted for display with its unit. */
   readonly time: string;
-  /** Index of the lane that acts; undefined for a statement of a scenario, which spans all lanes. */
+  /** Lane of the server or client that performs the step. Undefined for a scenario statement, which spans all lanes. */
   readonly lane: number | undefined;
   readonly text: string;
   readonly phase?: Phase;
@@ -41,21 +41,21 @@ export interface Step {
   readonly detail?: string;
 }
 
-/** All texts are untrusted and must be escaped. */
+/** A sequence diagram. All of its strings are untrusted and must be escaped when rendered. */
 export interface Diagram {
   readonly title: string;
-  /** Paragraphs above the drawing. They must mention anything that is omitted. */
+  /** Paragraphs shown above the diagram. They must tell the reader about anything that the diagram omits. */
   readonly remarks: readonly string[];
   readonly lanes: readonly string[];
   readonly steps: readonly Step[];
-  /** Index of the step at which a page opens. Default: the last. */
+  /** Index of the step that is selected when the HTML page opens. Defaults to the last step. */
   readonly opening?: number | undefined;
 }
 
-/** Lanes beyond this number share the last one. */
+/** Maximum number of lanes in a sequence diagram. Any further participants share the last lane. */
 const lanesMax = 16;
 
-/** The lanes for some names, and the index of each name's lane. */
+/** Assigns a diagram lane to each server or client name. Returns the lanes and a lookup from name to lane index. */
 export function lanesOf(
   names: readonly string[],
   localize: Localize,

@@ -1,4 +1,5 @@
-// A diagram as one HTML file with a slider, in English or Chinese as the browser prefers. It loads nothing, and its policy allows no script but the one below.
+// Renders a sequence diagram as one self-contained HTML file with a step slider, in English or Chinese as the browser
+// prefers. Its Content Security Policy allows only the inline script in this file.
 
 import { createHash } from 'node:crypto';
 import { inChinese, inEnglish, phaseName } from './diagram.ts';
@@ -108,7 +109,7 @@ ${drawSteps(diagram, localize)}
 </main>`;
 }
 
-/** The file holds the diagram once in each language. */
+/** Renders a standalone HTML page that contains the diagram once for each supported language. */
 export function diagramPage(diagramIn: (localize: Localize) => Diagram): string {
   const english = diagramIn(inEnglish);
   const scriptHash = createHash('sha256').update(script).digest('base64');

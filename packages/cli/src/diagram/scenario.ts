@@ -47,7 +47,7 @@ export function scenarioDiagram(title: string, recording: Recording, localize = 
   };
 }
 
-/** The step that commits the first write to a node. Opening there skips the initial election and session setup. */
+/** Finds the step that commits the first znode write. The diagram opens there, past the election and session setup. */
 function firstWriteIn(steps: readonly Step[]): number | undefined {
   const zxidOf = ({ text }: Step): string => text.split(' ')[1];
   const writes = new Set(
@@ -71,7 +71,7 @@ function stepsOf(happenings: readonly Happening[], laneOf: (name: string) => num
       const arrow: OpenArrow = { to: laneOf(to), arrival: 'under way' };
       const detail = Object.entries(fields).map(([field, value]) => `${field}: ${value}`);
       const step = { time, lane: laneOf(from), text: `${name} ${summary}`.trim(), phase, detail: detail.join(', ') };
-      // The same packet to several servers at once is one step.
+      // Draw a broadcast (one packet sent to several servers at once) as a single step of the diagram.
       const same = steps.findLast(({ lane, text }) => lane === step.lane && text === step.text);
       if (same?.time === time && same.arrows.every((other) => other.to !== arrow.to)) same.arrows.push(arrow);
       else steps.push({ ...step, arrows: [arrow] });

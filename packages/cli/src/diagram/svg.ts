@@ -38,7 +38,7 @@ export const heightOf = ({ steps }: Diagram): number => (steps.length + 1) * row
 const xOf = (lane: number): number => timeWidth + (lane + 0.5) * laneWidth;
 const yOf = (step: number): number => Math.round((step + 0.8) * rowHeight);
 
-/** The names of the lanes. */
+/** Draws the header of the sequence diagram: the server or client name above each lane. */
 export const drawHead = ({ lanes }: Diagram): string =>
   lanes
     .map(
@@ -48,7 +48,7 @@ export const drawHead = ({ lanes }: Diagram): string =>
     )
     .join('\n');
 
-/** The lanes and the steps, each step in a group of the class `step`. */
+/** Draws the sequence diagram's lanes and steps as SVG. Each step is a group with the CSS class `step`. */
 export function drawSteps(diagram: Diagram, localize: Localize): string {
   const { lanes, steps } = diagram;
   const width = widthOf(diagram);

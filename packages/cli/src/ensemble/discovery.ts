@@ -24,7 +24,7 @@ export type ReadConfig = (endpoints: readonly Endpoint[]) => Promise<string | nu
 /** Resolves a host name; empty on failure. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
 
-/** A server's id, or only its lowest byte unless `isWhole`. Null if unknown. */
+/** Asks an endpoint for its server id. Unless `isWhole`, `value` is only the id's lowest byte. Null if unknown. */
 export type Identify = (endpoint: Endpoint) => Promise<{ readonly value: number; readonly isWhole: boolean } | null>;
 
 export interface Queries {
@@ -84,7 +84,8 @@ async function askMembers(
     return { id, address: formatHostPort(at), type, facts };
   };
   const seen = (await Promise.all(members.map(take))).map((one, _, all) => matchLast(one, all, open));
-  // A single address is just an entry point. Of several, also report those that match no member.
+  // A single given address is only used to find the members. If several were given, also list those that match no
+  // member.
   if (asked.length === 1 && !isUnclear) return seen;
   return [
     ...seen,
@@ -135,7 +136,7 @@ async function sameServer(endpoint: Endpoint, asked: readonly Queried[], resolve
   return null;
 }
 
-/** Slow DNS must not delay the status. */
+/** DNS lookup timeout, short so that slow DNS does not delay the ensemble status report. */
 const resolveMsMax = 1000;
 
 async function addressesOf(host: string): Promise<string[]> {

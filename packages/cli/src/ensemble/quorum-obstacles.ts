@@ -36,7 +36,7 @@ export async function obstacleFindings(
       : [
           {
             level: 'warning',
-            text: `${one.at} does not report whether it has a vote; see its log`,
+            text: `${one.at} does not report whether it may vote in leader election; see its log`,
             advice: one.failure,
           },
         ],
@@ -45,7 +45,9 @@ export async function obstacleFindings(
   return [...reasons(votes, admin === undefined ? '--server' : '--admin'), ...histories(votes), ...unasked];
 }
 
-/** Completes each `corral cluster` command with the addresses of the servers that need it. */
+/**
+ * Lists each server's reasons for not joining a quorum. Adds server addresses to suggested `corral cluster` commands.
+ */
 const reasons = (votes: readonly Vote[], flag: string): Finding[] =>
   votes.flatMap(({ id, at, obstacles }) =>
     obstacles.map(({ kind, reason, repair }): Finding => {
@@ -55,7 +57,10 @@ const reasons = (votes: readonly Vote[], flag: string): Finding[] =>
     }),
   );
 
-/** Detects differing history ids. Until one history has a quorum, no server can know which is the wrong one. */
+/**
+ * Reports servers whose data comes from different ensembles (their history ids differ). Until one history has a quorum,
+ * no server can know which data is wrong.
+ */
 function histories(votes: readonly Vote[]): Finding[] {
   const known = votes.filter(({ historyId, hasVote }) => hasVote && historyId !== null);
   if (new Set(known.map(({ historyId }) => historyId)).size < 2) return [];

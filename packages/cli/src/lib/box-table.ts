@@ -1,9 +1,9 @@
-// The table of `-o table`. The layout of cli-table3 is quadratic in the rows, so it only measures wide characters here.
+// Renders `-o table`. cli-table3 is used only to measure wide characters: its layout takes quadratic time.
 
 import { stripVTControlCharacters } from 'node:util';
 import Table from 'cli-table3';
 
-/** The borders and the padding of one cell. */
+/** Terminal columns taken up by the borders and padding of one table cell. */
 const frameWidth = 4;
 
 /** Matches one glyph: a flag emoji, or a code point with its marks, modifiers and joined characters. */

@@ -20,7 +20,10 @@ export interface GuardedChild {
   readonly dismiss: () => void;
 }
 
-/** With `isGroup`, the command leads a process group, which is killed as a whole. Without `sh` there is no guard. */
+/**
+ * Spawns a command and a watchdog shell that kills it if corral dies; without `sh` there is no watchdog. With
+ * `isGroup`, the command leads a process group, which is killed as a whole.
+ */
 export function spawnGuarded(
   words: readonly string[],
   { stdio, env, isGroup }: { stdio: readonly ('pipe' | 'inherit')[]; env: NodeJS.ProcessEnv; isGroup: boolean },
@@ -39,7 +42,7 @@ export function spawnGuarded(
   line.on('error', () => undefined);
   const open = (): void => void (line.writableEnded || line.end('go\n'));
   guard.stdin.write(`${isGroup ? -child.pid : child.pid}\n`);
-  // If the guard is killed, the command runs unguarded.
+  // Start the command once the watchdog shell is ready. If the watchdog dies first, start the command anyway.
   guard.stdout.once('data', open).once('close', open);
   return { child, dismiss };
 }

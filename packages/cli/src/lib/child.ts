@@ -14,7 +14,7 @@ export class ChildEnded extends Error {
   override readonly name = 'ChildEnded';
   readonly exitCode: number;
   constructor(exitCode: number) {
-    super(`the command ended with ${exitCode}`);
+    super(`the command exited with code ${exitCode}`);
     this.exitCode = exitCode;
   }
 }
@@ -34,14 +34,16 @@ interface Reason {
   readonly why: string;
 }
 
-/** The exit codes that shells use. */
+/** Maps a spawn error to the exit code that a shell returns when it cannot start a command. */
 const notStarted: Readonly<Record<string, Reason | undefined>> = {
   EACCES: { exitCode: 126, why: 'not executable' },
   ENOENT: { exitCode: 127, why: 'command not found' },
 };
 
 export interface ChildOptions {
-  /** On abort, sends SIGTERM, and SIGKILL after `graceMs`. With a signal, the child also never outlives this process. */
+  /**
+   * On abort, the child gets SIGTERM, then SIGKILL after `graceMs`. If set, the child is also killed if corral dies.
+   */
   readonly signal?: AbortSignal;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Data for the child's stdin, which is otherwise inherited. */
@@ -120,7 +122,7 @@ class ProcessGroup {
     this.#isGroup = isGroup;
   }
 
-  /** Returns false if no process is left. */
+  /** Signals the child or its process group. Returns false if no process is left. */
   kill(name: NodeJS.Signals | 0): boolean {
     if (name !== 0 && ending.includes(name)) this.#lastSignal = name;
     if (!this.#isGroup || this.#child.pid === undefined) return this.#child.kill(name);
@@ -138,7 +140,7 @@ class ProcessGroup {
    */
   async end(): Promise<void> {
     if (!this.#isGroup || (this.#lastSignal === null && this.#child.signalCode === null)) return;
-    // Background jobs of a shell ignore SIGINT and SIGQUIT.
+    // Send SIGTERM to the rest of the process group: a shell's background jobs ignore SIGINT and SIGQUIT.
     if (this.#lastSignal !== 'SIGTERM') this.kill('SIGTERM');
     for (const late = performance.now() + graceMs; this.kill(0); await sleep(pollMs)) {
       if (performance.now() < late) continue;

@@ -1,4 +1,4 @@
-// The parts of the process that a command may use. main.ts creates one; tests create their own.
+// The I/O streams, environment and signals that a CLI command may use. main.ts supplies real ones; tests use fakes.
 
 /** The streams of a terminal, for line editing. */
 export interface Terminal {

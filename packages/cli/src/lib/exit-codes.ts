@@ -40,7 +40,7 @@ export class ProblemsFound extends Error {
   override readonly name = 'ProblemsFound';
 }
 
-/** The finding that no server was reachable. The error then also names the source of the addresses. */
+/** Thrown when a check reached no server. The CLI then also prints where the server addresses came from. */
 export class AllUnreachable extends ProblemsFound {}
 
 export const hasCode = (error: unknown, code: string): boolean =>
@@ -77,7 +77,7 @@ export function fileProblem(error: unknown): string | undefined {
   return `${'path' in error ? String(error.path) : 'the input file'}: ${problem}`;
 }
 
-/** Checks properties instead of classes, to avoid loading the client package. */
+/** Maps an error to an exit code. Client errors are recognized by their properties, to avoid loading the client. */
 export function exitCodeOf(error: unknown): ExitCode {
   // The client throws TypeError and RangeError for invalid arguments.
   const isMistaken = [UsageError, TypeError, RangeError].some((kind) => error instanceof kind);

@@ -19,7 +19,7 @@ export async function* linesOf(input: AsyncIterable<Uint8Array | string>): Async
   }
 }
 
-/** Cuts after each LF. UTF-16 stays in one piece, because that byte also occurs inside its characters. */
+/** Splits the input after each LF. UTF-16 input is not split, because byte 0x0A also occurs inside its characters. */
 async function* piecesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<Buffer> {
   const pending: Buffer[] = [];
   let isUtf16: boolean | undefined;

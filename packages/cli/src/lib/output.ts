@@ -49,7 +49,7 @@ export async function report(context: Context, format: OutputFormat, { value, ro
   else await printJson(context, format, value);
 }
 
-/** One value: indented for `json`, on one line for `ndjson`, a document for `yaml`. */
+/** Prints one value: indented for `json`, on one line for `ndjson`, as a document for `yaml`. */
 export async function printJson(context: Context, format: OutputFormat, value: object): Promise<void> {
   if (format === 'yaml') context.stdout.write(Buffer.from(`---\n${(await import('yaml')).stringify(value)}`));
   else if (format === 'table') context.stdout.write(await table([value]));

@@ -22,7 +22,7 @@ const special = new RegExp(`[${controls}${bidiControls}\\r\\n\\t]`);
 const escaped = (text: string): string => text.replace(/[^]/g, codeOf);
 const codeOf = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** A control sequence that reaches the terminal, such as `[31m`. */
+/** Builds an ANSI escape sequence, such as `[31m`, that the output sanitizer lets through to the terminal. */
 export const control = (sequence: string): string => `${own}${sequence}`;
 
 /** True if the text has no control characters, newlines or tabs. */

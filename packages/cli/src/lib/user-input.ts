@@ -29,7 +29,10 @@ export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidTex
   }
 }
 
-/** OpenSSL reads neither indented lines nor CR as a line end. The text around the blocks may have any encoding. */
+/**
+ * Normalizes a PEM file: OpenSSL accepts neither indentation nor CR line ends. Text outside the PEM blocks may have any
+ * encoding.
+ */
 export const decodePem = (name: string, bytes: Uint8Array): string =>
   splitLines(decodeFile(name, bytes, 'mark'))
     .map((line) => line.trim())
@@ -63,14 +66,14 @@ function parseWithLine(text: string): unknown {
     return JSON.parse(text);
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    // Only newer versions of Node name the line, and none does for an unexpected token.
+    // Strip the line and column from the JSON.parse error: only newer Node versions add them, and not to every error.
     const message = cause.message.replace(/ \(line \d+ column \d+\)$/, '').replace(/\s+/g, ' ');
     const position = /at position (\d+)$/.exec(message)?.[1] ?? unexpectedTokenIn(text.slice(0, searchedLengthMax));
     throw new SyntaxError(message + (position === undefined ? '' : lineAt(text, Number(position))), { cause });
   }
 }
 
-/** Bisects for the shortest prefix that has the error. */
+/** Locates a JSON "unexpected token" error by bisecting for the shortest prefix of `text` that causes it. */
 function unexpectedTokenIn(text: string): number | undefined {
   const fails = (length: number): boolean => {
     try {

@@ -70,7 +70,8 @@ export async function readText(argument: string, context: Context): Promise<stri
 /** The password in the variable that --password-env names. */
 export function passwordIn({ env }: Context, variable: string): string {
   const password = env[variable] ?? '';
-  if (password === '') throw new UsageError(`the password is expected in ${variable}, which is empty or not set`);
+  if (password === '')
+    throw new UsageError(`the password is expected in the environment variable ${variable}, which is empty or not set`);
   return password;
 }
 

@@ -19,7 +19,7 @@ export const lines = (rows: readonly string[]): string => rows.map(line).join(''
 
 export const line = (row: string): string => `${oneLine(row)}\n`;
 
-/** Codes that switch a style on and off. */
+/** The ANSI codes that turn each text style on and off. */
 const styles = {
   bold: [1, 22],
   dim: [2, 22],
@@ -31,7 +31,7 @@ const styles = {
 
 export type Colors = Readonly<Record<keyof typeof styles, (text: string) => string>>;
 
-/** The styles do nothing unless the stream is a terminal and color is enabled. */
+/** Color functions for `stream`. They return plain text unless it is a terminal and color is enabled. */
 export function colorsFor(stream: { readonly isTTY?: boolean | undefined }, context: Context, color: boolean): Colors {
   const isOn = color && stream.isTTY === true && context.env['NO_COLOR'] === undefined;
   const style =

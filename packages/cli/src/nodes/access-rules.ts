@@ -32,7 +32,7 @@ function explained(error: unknown): never {
   throw typeof text === 'string' ? new CodedError((error as ZkError).code, text, { cause: error }) : error;
 }
 
-/** `version` is undefined when there is no node yet. */
+/** Reads the access rules. `version` is undefined if the znode that stores them does not exist yet. */
 export async function readRules({ client, call }: Task): Promise<{ document: AccessDocument; version?: number }> {
   if (client.fullPath('/') !== '/') throw new UsageError('access rules cover the whole tree: connect without a chroot');
   try {
@@ -50,7 +50,7 @@ export async function readRules({ client, call }: Task): Promise<{ document: Acc
   }
 }
 
-/** Retries if another client has changed the rules concurrently. */
+/** Applies `change` to the access rules, and retries if another client has changed them concurrently. */
 export async function changeRules(task: Task, change: Change): Promise<AccessDocument> {
   const { client, call } = task;
   for (;;) {
@@ -100,7 +100,7 @@ export function checkedRules(input: Uint8Array | string): Uint8Array {
   }
 }
 
-/** A role exists for as long as it has a member or a rule. */
+/** Returns the access rules with one role changed. A role left with no members and no rules is removed. */
 export function withRole(
   document: AccessDocument,
   name: string,
@@ -114,11 +114,11 @@ export function withRole(
   return { ...document, roles: Object.fromEntries(roles) };
 }
 
-/** Leaves out the hash of a digest user. */
+/** Formats a role member for display, omitting the password hash of a digest identity. */
 export const shownMember = (member: string): string =>
   member.startsWith('digest:') ? member.split(':', 2).join(':') : member;
 
-/** The members that a name stands for: `digest:bob` finds bob's hashes. */
+/** The role members that match `who`. For example, `digest:bob` matches every `digest:bob:HASH`. */
 export const membersNamed = ({ roles }: AccessDocument, who: string): string[] => [
   ...new Set(Object.values(roles).flatMap(({ members }) => members.filter((member) => shownMember(member) === who))),
 ];

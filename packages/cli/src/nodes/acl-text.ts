@@ -27,7 +27,7 @@ export function parseEntry(text: string): Acl {
   }
   const rule = { scheme: text.slice(0, first), id: text.slice(first + 1, last), perms: bitsOf(text.slice(last + 1)) };
   if (!isMasked(rule)) return rule;
-  const advice = 'corral acl hash user:password makes the real one';
+  const advice = 'corral acl hash user:password prints the unmasked hash';
   throw new UsageError(`"${text}" has a masked hash, which matches no password: ${advice}`);
 }
 

@@ -5,5 +5,5 @@ import { hex } from '../lib/output.ts';
 
 export const isEphemeral = ({ ephemeralOwner }: Stat): boolean => ephemeralOwner !== 0n;
 
-/** Empty for a persistent node. */
+/** Describes an ephemeral node and its owning session. Returns '' for a persistent node. */
 export const kindText = (stat: Stat): string => (isEphemeral(stat) ? `ephemeral of ${hex(stat.ephemeralOwner)}` : '');

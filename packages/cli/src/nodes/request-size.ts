@@ -26,14 +26,14 @@ async function accepts({ client, call }: Task, bytes: number): Promise<boolean> 
   } catch (error) {
     if (ZkError.is(error, 'NoNode') || ZkError.is(error, 'NoAuth')) return true;
     if (!ZkError.is(error, 'ConnectionLoss')) throw error;
-    // Waits for the new connection, and fails if the server is down.
+    // This read waits until the client has reconnected, and fails if the server is down.
     await ifAllowed(client.exists(path, call));
     return false;
   }
   return true;
 }
 
-/** A write with the default ACL. */
+/** Builds the description of a write that uses the default ACL. */
 export function plainWrite(op: Write['op'], path: string, data: Uint8Array | string): Write {
   return { op, path, node: { ...emptyNode, data: typeof data === 'string' ? Buffer.from(data) : data } };
 }

@@ -8,7 +8,7 @@ export interface WalkedNode {
   /** 0 for the root of the walk. */
   readonly depth: number;
   readonly stat: Stat;
-  /** Sorted. Empty if listing was denied. */
+  /** The names of the node's children, sorted. Empty if listing them was denied. */
   readonly children: readonly string[];
 }
 
@@ -25,7 +25,7 @@ export interface WalkOptions {
 
 /** Requests in flight at once. */
 const windowSize = 64;
-/** Data in flight at once: the timeout of a request includes the transfer of those before it. */
+/** Limit on the bytes being read concurrently, because a request's timeout includes waiting for earlier responses. */
 const windowBytes = 1 << 20;
 
 export const joined = (path: string, name: string): string => (path === '/' ? `/${name}` : `${path}/${name}`);
@@ -117,7 +117,7 @@ export async function* descendants(client: Client, path: string, call: CallOptio
   for await (const node of walk(client, path, call)) if (node.depth > 0) yield node.path;
 }
 
-/** Splits items into groups that may be in flight together. */
+/** Splits items into batches, limited by count and bytes, whose requests may be sent concurrently. */
 export function* windows<T>(items: Iterable<T>, bytesOf: (item: T) => number = () => 0): Generator<T[]> {
   let window: T[] = [];
   let bytes = 0;

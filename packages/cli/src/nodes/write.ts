@@ -1,4 +1,4 @@
-// One planned write.
+// Describes a create, setData, setACL or delete that a command plans to send.
 
 import { ZkError } from '@corral/client';
 import type { Client, Version, ZkErrorCode } from '@corral/client';
@@ -13,7 +13,7 @@ export interface Write {
   /** The version and the size of the data that setData replaces. */
   readonly version?: Version | undefined;
   readonly oldBytes?: number | undefined;
-  /** A missing parent that the source does not name. */
+  /** True if the write creates a missing ancestor that is not itself among the copied or imported nodes. */
   readonly isImplied?: boolean;
 }
 

@@ -15,7 +15,7 @@ export async function apply(task: Task, { writes, isSerial }: Plan, context: Con
   // The first create also creates the missing ancestors of a chroot.
   const firstCreate = writes.find(({ op }) => op === 'create');
   const stageOf = (write: Write): unknown => (isSerial ? write : write.op === 'setData' ? 'create' : write.op);
-  // A stage waits for the one before it: nothing is deleted after a failed create.
+  // Group the writes into stages that run one after another, so that nothing is deleted after a failed create.
   const stages: Write[][] = [];
   for (const [index, write] of writes.entries()) {
     if (index === 0 || stageOf(write) !== stageOf(writes[index - 1])) stages.push([]);
@@ -38,8 +38,8 @@ export async function apply(task: Task, { writes, isSerial }: Plan, context: Con
 type Make = (write: Write) => Promise<void>;
 
 /**
- * ZooKeeper 3.4 closes the connection on a create until the client has fallen back to the old request. So creates are sent
- * alone until one has kept the connection.
+ * ZooKeeper 3.4 closes the connection on create2, after which the client falls back to plain create. So creates are
+ * sent one at a time until one completes without a disconnect.
  */
 async function sendAll(task: Task, groups: readonly Write[][], make: Make): Promise<void> {
   let stateChanges = 0;

@@ -58,7 +58,7 @@ export function refuseEphemerals(differences: readonly Difference[], top: string
   }
 }
 
-/** A source that names a node implies its ancestors, so those are not deleted. */
+/** Keeps the target's nodes that are ancestors of a source node from being deleted, even if the source omits them. */
 export function keepingParents(differences: readonly Difference[], source: readonly CopiedNode[]): Difference[] {
   const implied = new Set<string>();
   for (let { path } of source)

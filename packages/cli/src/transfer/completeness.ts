@@ -1,5 +1,5 @@
-// Detects exports that have lost nodes, by truncation or under a misspelled key. The markers survive edits, and are
-// comments or x- keys because the readers of all releases ignore those.
+// Detects exports that have lost nodes, by truncation or under a misspelled key. Exports carry completeness markers
+// that survive edits. The markers are comments or x- keys, which every Corral release accepts on import.
 
 import { UsageError } from '../lib/exit-codes.ts';
 import { isRecord } from '../lib/user-input.ts';
@@ -9,7 +9,7 @@ const yamlNotice = `# This file is truncated unless it has the line "${yamlEnd}"
 
 export const withEndMarker = (header: string, nodes: string): string => `${header}${yamlNotice}\n${nodes}${yamlEnd}\n`;
 
-/** Always an error: YAML that is cut inside a value still parses, with the wrong data or ACL. */
+/** Throws if a YAML export has lost its end marker: truncated YAML may still parse, with the wrong data or ACL. */
 export function checkEndMarker(yaml: string): void {
   // Match only unindented comments: an indented `#` line may be the data of a node.
   const comments = yaml.match(/(?<=^|\n)#.*\S/g) ?? ([] as string[]);

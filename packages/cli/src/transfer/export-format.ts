@@ -18,7 +18,7 @@ export type DocumentFormat = (typeof documentFormats)[number];
 interface NodeJson {
   readonly path: string;
   readonly type?: CopiedNode['type'];
-  /** Milliseconds, for the type ttl. */
+  /** The node's time to live in milliseconds. Only for TTL nodes. */
   readonly ttl?: number;
   readonly data?: string | null;
   readonly encoding?: 'utf8' | 'base64';
@@ -68,7 +68,7 @@ interface Export {
 
 /** An export that may lack nodes is an error, unless the caller deletes nothing and passes `onIncomplete`. */
 export async function parseExport(text: string, onIncomplete: (problem: string) => void = refuse): Promise<Export> {
-  // Earlier releases wrote only this header line for an empty ndjson export, but truncation can leave it too.
+  // Earlier Corral releases wrote an empty ndjson export as just a header line, but a truncated file looks the same.
   if (/^\{"corral":1,"root":"[^"]*"\}\r?\n$/.test(text)) {
     onIncomplete('the export has a header but no "nodes", so it may be truncated');
     return { root: '/', nodes: [] };
@@ -88,7 +88,7 @@ function refuse(problem: string): never {
 }
 
 function parseNodes(rows: readonly unknown[]): CopiedNode[] {
-  // YAML aliases can repeat a large value.
+  // Add up the data sizes after parsing: YAML aliases let a small file repeat a large value many times.
   const lengths = rows.map((row) => (isRecord(row) && typeof row['data'] === 'string' ? row['data'].length : 0));
   if (lengths.reduce((a, b) => a + b, 0) > exportBytesMax) throw exportTooLong('the data of the nodes');
   const nodes = rows.map((row, index) => {
@@ -119,7 +119,7 @@ function checkedFormat(document: unknown): Record<string, unknown> {
   return document;
 }
 
-/** Other top-level keys are the user's own, such as comments and YAML anchors. */
+/** Returns the export's `nodes` list. Unknown top-level keys are allowed, for comments and YAML anchors. */
 function rowsOf(document: Record<string, unknown>): unknown[] {
   const { nodes } = document;
   const keys = Object.keys(document);
@@ -185,7 +185,7 @@ async function read(text: string): Promise<unknown> {
   return located(where, (): unknown => {
     try {
       const document = yaml.parseDocument(text);
-      // An unknown tag is only a warning, but drops a part of the value.
+      // Treat YAML warnings as errors: an unknown tag is only a warning, but drops part of the value.
       const problem = document.errors.at(0) ?? document.warnings.at(0);
       if (problem?.code === 'MULTIPLE_DOCS')
         throw new UsageError(
@@ -201,13 +201,14 @@ async function read(text: string): Promise<unknown> {
   });
 }
 
-/** One document, or a header and a node on each further line. */
+/** Parses an export as one JSON document, or as ndjson: a header line followed by one node per line. */
 function readJson(text: string): unknown {
   const lines = [...text.split('\n').entries()].filter(([, line]) => line.trim() !== '');
   if (!isObject(lines[0][1])) return parseJson(text);
   const [head, ...nodes] = lines.map(([index, line]) => located(`line ${index + 1}`, () => parseJson(line)));
   if (nodes.length === 0) return isRecord(head) && 'x-node-count' in head ? { nodes, ...head } : head;
-  if (Object.hasOwn(head as object, 'nodes')) throw new UsageError(`line ${lines[1][0] + 1} follows a complete export`);
+  if (Object.hasOwn(head as object, 'nodes'))
+    throw new UsageError(`line ${lines[1][0] + 1} follows a complete export; the file must hold only one`);
   return { ...(head as object), nodes };
 }
 

@@ -22,7 +22,7 @@ export async function refuseNested(source: Tree, target: Tree, globals: GlobalOp
       atTree(tree, globals, 'one command', async ({ client, call }) => {
         const stat = await client.exists(below(chroot, seen) || '/', call);
         if (stat === null) return null;
-        // Every root has czxid and ctime 0, so also compare its child changes.
+        // `/` has czxid and ctime 0 on every ensemble, so add pzxid and cversion to tell ensembles apart.
         return [stat.czxid, stat.ctimeMs, ...(seen === '/' ? [stat.pzxid, stat.cversion] : [])].join();
       }),
     ),

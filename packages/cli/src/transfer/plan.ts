@@ -13,11 +13,14 @@ import type { Write } from '../nodes/write.ts';
 
 export interface Plan {
   readonly writes: readonly Write[];
-  /** Servers check a quota against committed writes only, so near one each write waits for the one before it. */
+  /** If true, send the writes one at a time. Needed near a quota limit, since servers count only committed writes. */
   readonly isSerial: boolean;
 }
 
-/** Throws the error that one of the writes would get. With `parents`, missing ancestors are added. */
+/**
+ * Checks the writes without applying them, and throws the error that one would get. With `parents`, adds creates for
+ * missing ancestors.
+ */
 export async function plan(
   task: Task,
   wanted: readonly Write[],
@@ -32,7 +35,7 @@ export async function plan(
     if (excess === undefined) continue;
     if (await atRoot(task, (root) => enforcesQuotas(root, top)))
       throw refusal(excess.write, 'QuotaExceeded', excess.problem);
-    warn(context, `${excess.problem}; with enforceQuota, they stop at ${JSON.stringify(excess.write.path)}`);
+    warn(context, `${excess.problem}; with enforceQuota, the writes stop at ${JSON.stringify(excess.write.path)}`);
   }
   // Warn about unreadable quotas only for several writes: the server's dry run is exact for a single one.
   for (const top of writes.length > 1 ? unreadable : [])
@@ -40,7 +43,7 @@ export async function plan(
       context,
       `the quotas at and below ${JSON.stringify(top)} cannot be read; if a hard quota is enforced there, the writes may stop halfway`,
     );
-  // A new ACL may forbid the other writes, so it comes last unless they need it.
+  // A new ACL may forbid the plan's other writes, so setACL goes last unless it grants a permission they need.
   const isLast = (write: Write): boolean => write.op === 'setACL' && !unlocking.has(write);
   const freesBytes = writes.some(
     ({ op, node, oldBytes = 0 }) => op === 'setData' && (node.data?.length ?? 0) < oldBytes,
@@ -49,7 +52,7 @@ export async function plan(
   return { isSerial, writes: [...writes.filter((write) => !isLast(write)), ...writes.filter(isLast)] };
 }
 
-/** Fails as the real run would, except for a client that may only read: it gets its preview, with a warning. */
+/** Checks the writes and throws as a real run would. A client without write permission gets a warning instead. */
 export async function dryRun(task: Task, wanted: readonly Write[], context: Context): Promise<void> {
   try {
     await plan(task, wanted, context);
@@ -79,7 +82,7 @@ async function withParents(task: Task, wanted: readonly Write[]): Promise<Write[
   return writes;
 }
 
-/** Null for a missing node. One that may not be read counts as present: it may still be writable. */
+/** Looks up a node; null if it is missing. On NoAuth the node counts as present, since it may still be writable. */
 export async function lookUp(
   { client, call }: Task,
   path: string,

@@ -16,7 +16,10 @@ import type { Write } from '../nodes/write.ts';
 
 /** Target size of one dry-run multi. It is small because a server may have a low jute.maxbuffer. */
 const batchBytes = 3000;
-/** Each batch repeats the creates of its ancestors. Beyond this size (hundreds of levels), a write is not checked. */
+/**
+ * Each dry-run multi repeats the creates of missing ancestors. A write whose ancestors exceed this size (hundreds of
+ * levels) is not checked.
+ */
 const ancestorBytesMax = 64 << 10;
 /** Leaves room for the headers of a multi and its final checks. */
 const multiBytesMax = limits.frameBytesMax - 4096;
@@ -39,7 +42,7 @@ export async function preflight(
     const code = await errorOf(task, write);
     if (code !== undefined) throw refusal(write, code);
   });
-  // A multi can change neither an ACL nor the access rules.
+  // Leave out setACL and writes to the access rules node: a multi can do neither, so it cannot dry-run them.
   const queue = writes.filter(({ op, path }) => op !== 'setACL' && task.client.fullPath(path) !== accessPath);
   const unlocking = new Set<Write>();
   const judge = (write: Write, code: ZkErrorCode): void => {
@@ -80,7 +83,7 @@ export async function isReadOnly(task: Task, writes: readonly Write[]): Promise<
   return codes.every((code) => code === 'NoAuth');
 }
 
-/** The error that this write alone would get. */
+/** Dry-runs a single write and returns the server's error code, or undefined if the write would succeed. */
 export async function errorOf(task: Task, write: Write): Promise<ZkErrorCode | undefined> {
   if (write.op === 'setACL') return errorOfSetAcl(task, write.path, write.node.acl);
   return (await tryBatch(task, [{ write, index: 0 }]))?.code;
@@ -91,9 +94,9 @@ const mayUnlock = ({ node }: Write, { op }: Write): boolean =>
 
 /** True for a dry-run error that the real write would not get, or would ignore. */
 function isHarmless({ op, path, isImplied }: Write, code: ZkErrorCode): boolean {
-  // The deletes of the children were in another batch. The server checks permissions before NotEmpty.
+  // NotEmpty is expected if another dry-run batch deletes the children. It shows that the ACL check passed.
   if (op === 'delete') return code === 'NotEmpty' || code === 'NoNode';
-  // Another client has created the parent, or the parents of the chroot are missing too.
+  // Harmless when creating an ancestor: another client has created it, or the chroot's own parents are missing.
   return isImplied === true && (code === 'NodeExists' || (code === 'NoNode' && path === '/'));
 }
 
@@ -159,17 +162,18 @@ async function tryBatch(
   // The root cannot match both versions, so the multi always fails and changes nothing.
   multi.check('/', wrongVersion).check('/', wrongVersion - 1);
   const error: unknown = await multi.commit(call).then(
-    () => new Error('the server committed a transaction with a failing check'),
+    () => new Error('the server committed a dry-run multi whose version check should have failed'),
     (reason: unknown) => reason,
   );
   if (!ZkError.is(error)) throw error;
   const { code, opIndex } = error;
   if (opIndex !== null) return opIndex < steps.length ? { ...steps[opIndex], code } : null;
-  const hint = "the connection broke during the check, as it does if a node exceeds the server's jute.maxbuffer";
+  const hint =
+    "the connection broke during the dry run of the writes, as it does if a node exceeds the server's jute.maxbuffer";
   throw refusal(steps.at(-1)!.write, code, code === 'ConnectionLoss' ? hint : undefined);
 }
 
-/** A dry run of setACL with a wrong version, which servers check after the ACL and the permission. */
+/** Dry-runs setACL by sending a wrong version: servers check the version only after the ACL and the permission. */
 export async function errorOfSetAcl(
   { client, call }: Task,
   path: string,

@@ -9,9 +9,11 @@ import type { Task } from '../connection/with-client.ts';
 import { errorOf } from './preflight.ts';
 import { emptyNode } from '../nodes/write.ts';
 
-/** `top` must have a quota. Also false if the client lacks the permissions for the probe. */
+/**
+ * True if the servers enforce hard quotas; false also if the client may not probe. The node `top` must have a quota.
+ */
 export async function enforcesQuotas(task: Task, top: string): Promise<boolean> {
-  // `top` may not exist, or may deny creates.
+  // Fall back to probing under `/`, because the node `top` may not exist or may deny creates.
   return (await probe(task, top)) ?? (await probe(task, '/')) ?? false;
 }
 
@@ -21,7 +23,7 @@ async function probe(task: Task, parent: string): Promise<boolean | undefined> {
   const quota = systemPaths.quota + path;
   const [limits, stats] = [joined(quota, quotaLimitsName), joined(quota, quotaStatsName)];
   try {
-    // With these node types the server cleans up if the command is killed.
+    // Use container and ephemeral nodes, so that the server removes the probe's quota if this command is killed.
     await client
       .multi()
       .create(quota, '', { mode: 'container' })
@@ -33,7 +35,7 @@ async function probe(task: Task, parent: string): Promise<boolean | undefined> {
     throw error;
   }
   try {
-    // The leader checks quotas, and may apply the new one later than this client's server.
+    // Sync first: the leader enforces quotas, and may apply the probe's quota later than this client's server.
     await client.sync(path, call);
     const code = await errorOf(task, { op: 'create', path, node: emptyNode });
     if (code === 'QuotaExceeded') return true;

@@ -1,5 +1,5 @@
-// Sums planned writes against hard quotas. The preflight check cannot, because servers compare each operation with the
-// committed usage.
+// Checks the total of the planned writes against hard quotas. A dry-run multi cannot do that, because servers compare
+// each operation separately with the committed usage.
 
 import { parentPath, quotaLimitsName, systemPaths } from '@corral/protocol';
 import { noLimit, parseQuota, readQuota } from '@corral/shell';
@@ -11,7 +11,7 @@ import type { Write } from '../nodes/write.ts';
 
 interface QuotaSum {
   readonly top: string;
-  /** The first write beyond a hard limit. Absent if all fit. */
+  /** The first planned write that would exceed a hard quota. Absent if all writes fit. */
   readonly excess?: { readonly write: Write; readonly problem: string };
 }
 
@@ -36,7 +36,7 @@ export async function sumQuotas(task: Task, writes: readonly Write[]): Promise<Q
   try {
     return await atRoot(task, (root) => findQuotas(root, growing));
   } catch (error) {
-    // maxClientCnxns may leave no room for the second session.
+    // Reading quotas under a chroot takes a second connection, which maxClientCnxns may refuse.
     if (!hasCode(error, 'ConnectFailed')) throw error;
     return { sums: [], unreadable: [task.client.fullPath('/')] };
   }

@@ -30,7 +30,7 @@ export function parseTreeSource(text: string): TreeSource {
   if (text.startsWith('/')) return { kind: 'tree', server: null, path: text };
   const match = /^((?:zks?:\/\/)?[^/\s]*:\d+|zks?:\/\/[^/]+)(\/.*)?$/.exec(text);
   if (match === null || text.startsWith('file:')) return fileSource(text);
-  // The TLS option of a URL belongs to the address, not to the name of the node.
+  // A trailing `?tls=` query belongs to the server URL, not to the znode path.
   const [location, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/i) : [match[2] ?? '/'];
   return { kind: 'tree', server: match[1] + query, path: location.replace(/(.)\/+$/, '$1') };
 }
@@ -79,7 +79,7 @@ export async function readTreeSource(
   return found;
 }
 
-/** A whole tree or file may be empty, but is never missing. */
+/** True if the requested subtree does not exist. A whole tree or file with no nodes counts as empty, not missing. */
 export const isMissing = (location: TreeSource, { nodes, skipped }: Copied): boolean =>
   nodes.length + skipped.length === 0 && (location.kind === 'file' ? location.top : location.path) !== '/';
 
@@ -92,7 +92,7 @@ const part = ({ nodes, skipped }: Copied, top: string): Copied => ({
   skipped: skipped.filter((path) => isWithin(path, top)),
 });
 
-/** An export, or a snapshot as the export of the whole tree. */
+/** Reads an export file. A snapshot file is also accepted, and is treated as an export of the whole tree. */
 export async function readExport(
   file: string,
   context: Context,
@@ -114,7 +114,7 @@ export async function readExport(
 
 const rulesWarning = 'warning: the access rules are left out; see docs/guide/operate/access.md\n';
 
-/** NoAuth also proves that access rules exist. Under a chroot they cannot be detected. */
+/** True if the node that stores Corral's access rules exists; NoAuth counts as proof. Undetectable under a chroot. */
 async function hasRules({ client, call }: Task): Promise<boolean> {
   if (client.fullPath('/') !== '/') return false;
   try {

@@ -9,12 +9,12 @@ import type { Store } from './store.ts';
 /** The directory of one chain (a snapshot and the log after it), which may be unfinished or damaged. */
 export interface ChainDir {
   readonly id: string;
-  /** Shared by chains that continue each other. A restored or replaced ensemble starts a new history. */
+  /** Id shared by backup chains that continue each other. A restored or replaced ensemble gets a new id. */
   readonly history: string;
   readonly time: number;
   /** The object keys in this directory that follow the backup's naming scheme. */
   readonly keys: readonly string[];
-  /** Set if the chain cannot be restored in full. */
+  /** Why the backup in this directory cannot be restored in full; undefined if no problem is known. */
   readonly problem?: string | undefined;
 }
 
@@ -22,7 +22,7 @@ export interface Chain extends ChainDir, Manifest {
   readonly manifestKey: string;
   /** The log segments after the snapshot. Each starts where the previous one ends. */
   readonly segments: Segment[];
-  /** Segments not in `segments`. Concurrent backup runs may split the same transactions differently. */
+  /** Log segments that a restore does not need. Concurrent backup runs may split the same transactions differently. */
   readonly spare: readonly Segment[];
 }
 
@@ -34,10 +34,10 @@ export interface Catalog {
 }
 
 export const endOf = (chain: Chain): Position => chain.segments.at(-1)?.to ?? chain.from;
-/** The time up to which a chain is known to be complete. */
+/** The time up to which a backup chain (a snapshot and the log after it) is known to have every transaction. */
 export const endTimeOf = (chain: Chain): number => Math.max(chain.time, chain.segments.at(-1)?.time ?? 0);
 
-/** The chains of one history, sorted by snapshot zxid so that clock skew has no effect. */
+/** The backup chains with the given history id, sorted by snapshot zxid so that clock skew has no effect. */
 export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
   chains.filter((chain) => chain.history === history).sort((a, b) => a.from.zxid - b.from.zxid);
 
@@ -83,7 +83,7 @@ function whatIsMissing(chain: Chain): string | undefined {
   if (part !== undefined) return `${chain.id}/${part} is missing`;
   const { zxid } = endOf(chain);
   const isCut = chain.spare.some(({ to }) => to.zxid > zxid);
-  return isCut ? `${chain.id} lacks the segment after ${formatZxid(zxid)}` : undefined;
+  return isCut ? `the log of backup ${chain.id} lacks the segment after ${formatZxid(zxid)}` : undefined;
 }
 
 /** The contiguous segments that reach the highest zxid. `all` must be sorted by name, which puts predecessors first. */

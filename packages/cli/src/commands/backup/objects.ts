@@ -20,7 +20,7 @@ import type { Store } from './store.ts';
 /** A position in the transaction history. */
 export interface Position {
   readonly zxid: Zxid;
-  /** Hash of the transaction. It is `unmarked` for a snapshot whose last transaction was in no log. */
+  /** Hash of the transaction at `zxid`, or the constant `unmarked` if no log had a snapshot's last transaction. */
   readonly mark: string;
 }
 
@@ -35,9 +35,9 @@ export interface Segment {
 export const ttlModes = ['off', 'on', '3.5.3'] as const;
 
 export interface Manifest {
-  /** The history id that the servers report. */
+  /** Id of the backed-up ensemble's transaction history, as its servers report it. */
   readonly source: string;
-  /** The position of the snapshot. */
+  /** The zxid and hash of the last transaction in the snapshot. */
   readonly from: Position;
   /** The server's clock just after the snapshot, or the time of its last transaction if that is later; in ms since 1970. */
   readonly time: number;
@@ -90,7 +90,7 @@ export function parseSegment(key: string): Segment | undefined {
   return from && to && from.zxid < to.zxid ? { key, from, to, time: Number(time) } : undefined;
 }
 
-/** Compresses and stores; returns the key, which begins with `stem`. */
+/** Compresses `content` and writes it to the backup store. Returns the object's key, which begins with `stem`. */
 export async function putPacked(store: Store, stem: string, content: Uint8Array): Promise<string> {
   const packed = await promisify(gzip)(content, { level: 1 });
   const key = `${stem}.${hashOf(packed)}.gz`;
@@ -109,10 +109,11 @@ export async function putManifest(store: Store, id: string, manifest: Manifest):
 export async function getChecked(store: Store, key: string): Promise<Uint8Array> {
   const bytes = await store.get(key);
   if (bytes === undefined) throw new Damaged(`${key} is missing`);
-  if (hashOf(bytes) !== key.split('.').at(-2)) throw new Damaged(`${key} does not have the hash in its name`);
+  if (hashOf(bytes) !== key.split('.').at(-2))
+    throw new Damaged(`${key} does not have the hash in its name: the backup file is corrupt`);
   if (!key.endsWith('.gz')) return bytes;
   return promisify(gunzip)(bytes, { maxOutputLength: objectBytesMax }).catch(() => {
-    throw new Damaged(`${key} cannot be unpacked, or is too large`);
+    throw new Damaged(`${key} cannot be unpacked, or is too large for a backup file`);
   });
 }
 
@@ -125,7 +126,7 @@ export async function getManifest(store: Store, key: string): Promise<Manifest> 
   const ttlNodes = ttlModes.find((mode) => mode === rest['ttlNodes']);
   if (typeof source === 'string' && from && isTime(time) && ttlNodes && Array.isArray(parts) && parts.every(isPart))
     return { source, from, time, ttlNodes, parts: parts as string[] };
-  throw new Damaged(`${key} is not a manifest`);
+  throw new Damaged(`${key} is not a manifest of a Corral backup`);
 }
 
 function fieldsOf(json: string): Readonly<Record<string, unknown>> {

@@ -1,4 +1,5 @@
-// Retention. Chains are self-contained, so only whole chains are removed, and never the last one of a history.
+// Deletes old backups. A chain (a snapshot and the log after it) is self-contained, so only whole chains are removed,
+// and never the newest one with a given history id.
 
 import { chainsOf, endOf, endTimeOf } from './catalog.ts';
 import type { Catalog, Chain, ChainDir } from './catalog.ts';
@@ -41,8 +42,8 @@ async function requireValid(store: Store, chain: Chain): Promise<void> {
 }
 
 /**
- * Deletes segments newest first, then the manifest, then the snapshot, so that an interruption leaves a valid chain or
- * none.
+ * Deletes a backup chain: log segments newest first, then the manifest, then the snapshot. In that order, an
+ * interruption leaves a valid chain or none.
  */
 export async function removeChainDir(store: Store, { keys }: ChainDir): Promise<void> {
   const isSegment = (key: string): boolean => key.includes('/log.');

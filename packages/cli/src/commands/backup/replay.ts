@@ -14,7 +14,7 @@ import type { Store } from './store.ts';
 
 export interface Reading {
   readonly store: Store;
-  /** Called after each object is read. */
+  /** Progress callback, called after each file or S3 object of the backup is read. */
   readonly onObject?: () => void;
 }
 
@@ -53,15 +53,17 @@ export async function loadSnapshot(reading: Reading, chain: Chain): Promise<Rest
   orDamaged(chain.id, () => {
     const { digest, lastZxid } = reader.finish();
     if (lastZxid !== chain.from.zxid || state.tree.count === 0)
-      throw new ProtocolError(`the snapshot is not the tree at ${formatZxid(chain.from.zxid)}`);
+      throw new ProtocolError(
+        `the snapshot is not the tree that the manifest names, at zxid ${formatZxid(chain.from.zxid)}`,
+      );
     state.snapshotDone({ zxid: lastZxid, digest });
   });
   return state;
 }
 
 /**
- * Applies transactions until `wants` returns false, skipping those already applied. Throws Damaged; only the last zxid
- * of the state is then valid.
+ * Replays the backup's log until `wants` returns false, skipping transactions already applied. Throws Damaged on a
+ * corrupt backup; of the replayed state, only the last zxid is then valid.
  */
 export async function replay(
   reading: Reading,
@@ -75,11 +77,11 @@ export async function replay(
       const records = recordsIn(bytes);
       const last = records.at(-1);
       if (last === undefined || positionText(positionOf(last)) !== positionText(segments[index].to))
-        throw new ProtocolError('the last transaction does not match the segment name');
+        throw new ProtocolError('the last transaction in the file does not match the segment name');
       for (const record of records) {
         if (record.zxid <= state.tree.lastZxid) continue;
         if (!follows(record.zxid, state.tree.lastZxid))
-          throw new ProtocolError(`the transactions before ${formatZxid(record.zxid)} are missing`);
+          throw new ProtocolError(`the transactions before ${formatZxid(record.zxid)} are missing from the backup`);
         const { header, txn, digest } = txnOf(record);
         if (!wants(header, record)) return false;
         state.txn(header, txn, digest);
@@ -95,7 +97,7 @@ export const digestProblem = ({ digestMismatches }: RestoredState): string | und
 
 /** Restores a chain in memory. Returns the problem, if there is one. */
 export async function verify(reading: Reading, chain: Chain): Promise<string | undefined> {
-  // A spare segment must end on a transaction of this chain. Otherwise it came from a diverged copy of the servers.
+  // A redundant (`spare`) log segment must end on a replayed transaction, or it came from a diverged ensemble.
   const unseen = new Set(chain.spare.map(({ to }) => positionText(to)));
   try {
     const state = await loadSnapshot(reading, chain);
@@ -105,7 +107,7 @@ export async function verify(reading: Reading, chain: Chain): Promise<string | u
     });
     const fork =
       unseen.size > 0
-        ? 'the chain is forked: two copies of one server have continued it, and only one is restored'
+        ? 'the backup chain is forked: two copies of one server have continued it, and only one is restored'
         : undefined;
     const problem = digestProblem(state) ?? fork;
     return chain.problem ?? (problem && `${chain.id}: ${problem}`);

@@ -20,7 +20,9 @@ export function chainFor({ chains, others }: Catalog, point: Point): Chain {
   const all = [...new Set([...chains, ...damaged].map(({ history }) => history))];
   if (all.length === 0) throw new Error('there is no backup in this location');
   if (point.history !== undefined && !all.includes(point.history))
-    throw new UsageError(`there is no history ${point.history} here, only ${all.join(', ')}`);
+    throw new UsageError(
+      `no backup at this location has the history id ${point.history}; the ids are ${all.join(', ')}`,
+    );
   const histories = point.history === undefined ? all : [point.history];
   const found = histories.flatMap((history) => within(chainsOf(chains, history), point) ?? []);
   const isNewest = point.zxid === undefined && point.time === undefined;
@@ -36,7 +38,10 @@ export function chainFor({ chains, others }: Catalog, point: Point): Chain {
   throw new Error(`the backup does not cover ${asked}; ${listed}, and without --zxid and --time you get the newest`);
 }
 
-/** True if `one` may hold newer data than `chosen`. Without a manifest, its time is known only to the second. */
+/**
+ * True if backup chain `one` may hold newer data than `chosen`. If `one` has no manifest, its time is known only to the
+ * second.
+ */
 function mayGoBeyond(one: Chain | ChainDir, chosen: Chain | undefined): boolean {
   if (chosen === undefined) return true;
   return 'spare' in one ? one.spare.some(({ to }) => to.zxid > endOf(chosen).zxid) : one.time > chosen.time - 1000;
@@ -46,7 +51,7 @@ function mayGoBeyond(one: Chain | ChainDir, chosen: Chain | undefined): boolean 
 export const leadsTo = (chain: Chain, next: Chain): boolean =>
   chain.from.zxid <= next.from.zxid && endOf(chain).zxid >= next.from.zxid;
 
-/** A chain, and the later ones that continue it without a gap. */
+/** The backup chain (snapshot plus log) `first`, followed by the later chains that continue it without a gap. */
 export function onwardsFrom(chains: readonly Chain[], first: Chain): Chain[] {
   const route = [first];
   for (const next of chains) {

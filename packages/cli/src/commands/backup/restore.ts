@@ -1,5 +1,5 @@
-// Restores a backup into a data directory as one snapshot in a new epoch, without sessions or members. The result is
-// the same on every machine. Decision 31 has the reasons.
+// Restores a backup into a data directory as one snapshot in a new epoch, without sessions or ensemble configuration.
+// The result is the same on every machine. See design decision 31.
 
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
@@ -31,7 +31,7 @@ interface Restoring extends Reading {
 /** Added to the last epoch, because the old ensemble may have held elections after the last backup. */
 const epochMargin = 1000;
 
-/** Writes nothing until the whole state has been read and verified. */
+/** Restores a backup to a data directory. Writes nothing until the whole tree has been read and verified. */
 export async function restore(restoring: Restoring, options: RestoreOptions) {
   if (options.dataDir === '') throw new UsageError('--data-dir is empty: name the dataDir of the server');
   const directory = join(options.dataDir, 'version-2');
@@ -61,7 +61,10 @@ async function refuseUsed(directory: string): Promise<void> {
     throw new UsageError(`${directory} holds data: stop the server, and move that directory away first`);
 }
 
-/** The new epoch must be higher: servers reject clients that have seen a higher zxid, and fencing tokens must increase. */
+/**
+ * Picks the epoch of the restored data. It must exceed the old ensemble's: servers reject clients that have seen a
+ * higher zxid, and fencing tokens must increase.
+ */
 function epochFor(chains: readonly Chain[], history: string, given: number | undefined): number {
   const highestOf = (some: readonly Chain[]): number => Math.max(...some.map((chain) => epochOf(endOf(chain).zxid)));
   const [own, highest] = [highestOf(chainsOf(chains, history)), highestOf(chains)];
@@ -71,7 +74,7 @@ function epochFor(chains: readonly Chain[], history: string, given: number | und
   // Never raise the epoch automatically: a member restored late would win an election against the running ensemble.
   if (given === undefined && epoch <= highest)
     throw new UsageError(
-      `another history here has reached epoch ${highest}. To restore all members once more, give each ` +
+      `another history in this backup has reached epoch ${highest}. To restore all members once more, give each ` +
         `--epoch ${highest + epochMargin}. A member that joins a running ensemble needs no restore: start it empty`,
     );
   return epoch;
@@ -96,9 +99,11 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
   });
   const reached = formatZxid(state.tree.lastZxid);
   if (zxid !== Infinity && state.tree.lastZxid !== zxid)
-    throw new Error(`this history has no transaction ${formatZxid(zxid)}; the last one before it is ${reached}`);
+    throw new Error(`the backup has no transaction ${formatZxid(zxid)}; the last one before it is ${reached}`);
   if (until !== Infinity && segments.some((later) => later.to.zxid > state.tree.lastZxid && later.time <= until))
-    throw new Error(`the leader's clock went back, so that moment came twice, first after ${reached}: name a --zxid`);
+    throw new Error(
+      `the leader's clock went back, so the requested time came twice, first after ${reached}: name a --zxid`,
+    );
   return { state, time };
 }
 
@@ -113,7 +118,7 @@ async function loadValidSnapshot(
   } catch (error) {
     const older = chains.slice(0, chains.indexOf(route[0])).findLast((chain) => leadsTo(chain, route[0]));
     if (!(error instanceof Damaged) || older === undefined) throw error;
-    restoring.notify(`${error.message}; trying the snapshot before`);
+    restoring.notify(`${error.message}; trying the previous snapshot`);
     return loadValidSnapshot(restoring, chains, [older, ...route]);
   }
 }

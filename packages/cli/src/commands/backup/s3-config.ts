@@ -15,7 +15,7 @@ type Env = Context['env'];
 const given = (env: Env, name: string): string | undefined =>
   env[name]?.trim() === '' ? undefined : env[name]?.trim();
 
-/** The first of the variables that is set, or else the key of the profile. */
+/** Reads an AWS setting: the first of the environment `variables` that is set, or else `key` in the AWS profile. */
 const setting = (env: Env, variables: readonly string[], key: string): Promise<string | undefined> =>
   loadConfig<string | undefined>({
     environmentVariableSelector: () => variables.map((name) => given(env, name)).find((value) => value !== undefined),
@@ -32,7 +32,7 @@ export async function s3Config(env: Env): Promise<S3ClientConfig> {
   if (!['auto', 'path', 'virtual'].includes(style))
     throw new UsageError(`AWS_S3_ADDRESSING_STYLE must be auto, path or virtual, not "${style}"`);
   const [endpoint, credentials] = [endpointOf(env), keysOf(env)];
-  // Alibaba OSS and Tencent COS refuse path style.
+  // Alibaba OSS and Tencent COS reject path-style S3 URLs; the bucket must be part of the host name.
   const needsVirtual = endpoint !== undefined && /\.(aliyuncs|myqcloud)\.com$/.test(new URL(endpoint).hostname);
   const ca = await authorities(await setting(env, ['AWS_CA_BUNDLE'], 'ca_bundle'));
   const agent = given(env, 'NODE_USE_ENV_PROXY') === '1' ? { proxyEnv: env } : {};
@@ -75,7 +75,10 @@ function endpointOf(env: Env): string | undefined {
   throw new UsageError(`${name} must be https://host[:port] or http://host[:port], and nothing more`);
 }
 
-/** Without keys, the SDK looks for a profile, a web identity, and the role of the container or instance. */
+/**
+ * Static AWS keys from the environment. If unset, the SDK tries a profile, a web identity, and the container or
+ * instance role.
+ */
 function keysOf(env: Env): S3ClientConfig['credentials'] {
   const [accessKeyId, secretAccessKey] = [given(env, 'AWS_ACCESS_KEY_ID'), given(env, 'AWS_SECRET_ACCESS_KEY')];
   if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;

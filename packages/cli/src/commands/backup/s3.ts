@@ -67,7 +67,7 @@ async function openClient(env: Context['env']): Promise<S3Client> {
   // oxlint-disable-next-line no-restricted-properties -- the SDK has no option for it
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const client = new S3Client(await s3Config(env));
-  // Reading the body here bounds it, and lets the SDK retry a download that breaks off.
+  // Buffer S3 response bodies in a middleware, to limit their size and let the SDK retry a broken download.
   client.middlewareStack.add(
     (next, { commandName }) =>
       async (args) => {
@@ -119,10 +119,11 @@ const listing =
       const page = await client.send(command, options).catch(unlessMissing);
       if (page === undefined) throw noBucket(Bucket);
       for (const { Key } of page.Contents ?? []) if (Key !== undefined) keys.push(Key.slice(prefix.length));
-      if (keys.length >= keysMax) throw new Damaged(`there are more than ${keysMax} objects: delete old chains`);
+      if (keys.length >= keysMax)
+        throw new Damaged(`there are more than ${keysMax} objects in the S3 location: delete old backups`);
       if (page.IsTruncated !== true) return keys;
       if ([undefined, '', token].includes(page.NextContinuationToken))
-        throw new Error('the list of objects is truncated and has no new continuation token');
+        throw new Error('the S3 object listing is truncated and has no new continuation token');
       token = page.NextContinuationToken;
     }
   };

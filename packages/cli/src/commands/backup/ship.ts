@@ -39,7 +39,7 @@ const lag = { attempts: 10, pauseMs: 200 };
 
 type Outcome = 'current' | 'lost' | 'foreign';
 
-/** Returns the current chain. Passing it to the next call as `known` avoids listing the store. */
+/** Brings the backup up to date and returns its newest chain. Pass that back as `known` to avoid listing the store. */
 export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
   const { store, notify } = shipping;
   const { servers, source, time } = await survey(shipping.servers);
@@ -60,15 +60,18 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
   } else if (chain && outcome === 'lost') {
     notify(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
   }
-  // Extend the old chain up to the snapshot before the new chain appears, so that there is never a gap.
+  // Copy the old backup chain's log up to the new snapshot before publishing the new chain, so no zxid is missing.
   const overlap = async () => chain && outcome === 'current' && catchUp(chain);
   const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap));
   if ((await catchUp(begun)) !== 'current')
-    throw new Error('no server has the log that follows the snapshot; try again');
+    throw new Error('no server has the transaction log that follows the downloaded snapshot; try again');
   return begun;
 }
 
-/** Derives the next history id from the chain, so that concurrent runs agree on it and ordering needs no clock. */
+/**
+ * The history id to use when a backup chain cannot be continued. It is the hash of that chain's id, so concurrent
+ * backup runs agree on it and histories can be ordered without a clock.
+ */
 const historyAfter = ({ id }: Chain): string => hashOf(id, 8);
 
 async function newestChain({ store, notify }: Shipping, source: string): Promise<Chain | undefined> {
@@ -79,7 +82,7 @@ async function newestChain({ store, notify }: Shipping, source: string): Promise
   const own = latest && chainsOf(chains, latest.history).at(-1);
   if (own === undefined && chains.length > 0)
     notify(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
-  // Missing segments can be fetched again, snapshot parts cannot. Time 0 forces a new snapshot.
+  // Lost log segments can be fetched again. If a snapshot part is lost, report time 0 to force a new snapshot.
   const isWhole = own?.parts.every((name) => own.keys.includes(`${own.id}/${name}`));
   return own && isWhole === false ? { ...own, time: 0 } : own;
 }
@@ -137,15 +140,15 @@ async function bestOutcome(servers: readonly Source[], work: (server: Source) =>
 async function pageAfter(server: Source, zxid: Zxid, source: string): Promise<Page> {
   for (let attempt = 1; ; attempt++) {
     const page = await readPage(server, zxid);
-    if (page.source !== source) throw failure(server, 'its history has just been replaced');
+    if (page.source !== source) throw failure(server, 'the server was restored or replaced during this backup');
     if (page.reach !== 'behind' || (attempt === lag.attempts && page.isLeader)) return page;
     if (attempt === lag.attempts)
-      throw failure(server, `the server has not reached ${formatZxid(zxid)}; name the leader too`);
+      throw failure(server, `the server has not reached ${formatZxid(zxid)}; add the leader to --admin`);
     await pause(lag.pauseMs, server.signal);
   }
 }
 
-/** The same zxid can stand for another transaction after a restore, so the transaction itself is compared. */
+/** Checks that the server's log continues the backup. Compares transaction hashes too: a restore can reuse a zxid. */
 function outcomeOf({ reach, anchor }: Page, { mark }: Position): Outcome {
   if (reach !== 'follows') return reach === 'lost' ? 'lost' : 'foreign';
   if (mark === unmarked) return 'current';
@@ -158,7 +161,10 @@ function timeOf(server: Source, record: LogRecord): number {
   return isTime(time) ? time : 0;
 }
 
-/** Copies the transactions committed before the first request. The fixed goal makes the loop end under any write load. */
+/**
+ * Appends new transactions to the backup, up to the last zxid that the server reports at the start. That fixed target
+ * makes the loop end under any write load.
+ */
 async function extend({ store }: Shipping, server: Source, chain: Chain): Promise<Outcome> {
   for (let goal: Zxid | undefined; goal === undefined || endOf(chain).zxid < goal;) {
     const from = endOf(chain);
@@ -171,7 +177,9 @@ async function extend({ store }: Shipping, server: Source, chain: Chain): Promis
     const key = await putPacked(store, `${chain.id}/log.${positionText(from)}.${positionText(to)}.${time}`, log);
     if ((await store.get(chain.manifestKey)) === undefined) {
       await store.remove(key);
-      throw new Error(`${chain.id} was removed while it was being continued; the next run starts a new chain`);
+      throw new Error(
+        `backup ${chain.id} was removed while this run was appending to it; the next run starts a new chain`,
+      );
     }
     chain.segments.push({ key, from, to, time });
   }
@@ -191,22 +199,23 @@ async function begin(
     const { zxid, body } = await openSnapshot(server);
     // A member without a quorum also serves snapshots, which may contain uncommitted transactions.
     const { reach, anchor, time: now, ttlNodes } = await pageAfter(server, zxid, source);
-    if (reach !== 'follows') throw failure(server, `its log does not continue its snapshot at ${formatZxid(zxid)}`);
-    // This member's clock may be behind the leader's, but a snapshot is never older than its content.
+    if (reach !== 'follows')
+      throw failure(server, `the server's log does not continue its snapshot at ${formatZxid(zxid)}`);
+    // The member's clock may lag the leader's, so never date the snapshot before its last transaction.
     const time = Math.max(now, anchor ? timeOf(server, anchor) : 0);
     const id = newChainId(history, time);
     const summary = await inParts(server, body, async (part) => {
       keys.push(await putPacked(store, `${id}/snapshot.${String(keys.length).padStart(6, '0')}`, part));
     });
-    // Apache's snapshots are fuzzy, and so is the tree of a member that has just got one from such a leader.
+    // Compare digests to detect a fuzzy snapshot: one from Apache ZooKeeper, or from a member it has just synced.
     const recorded = anchor && orFailure(server, () => txnOf(anchor)).digest;
     const { digest, lastZxid } = summary;
     if (lastZxid !== zxid || (digest && recorded?.version === digest.version && recorded.value !== digest.value))
-      throw failure(server, `its snapshot is not the tree that its log records at ${formatZxid(zxid)}`);
+      throw failure(server, `the server's snapshot is not the tree that its log records at ${formatZxid(zxid)}`);
     const from = anchor === undefined ? { zxid, mark: unmarked } : positionOf(anchor);
     const manifest = { source, from, time, ttlNodes, parts: keys.map((key) => key.slice(id.length + 1)) };
     await beforeManifest();
-    // Keep the parts from here on: the manifest may be stored even if its upload reports a failure.
+    // Exempt the snapshot parts from cleanup: the manifest may be stored even if its upload reports a failure.
     const written = keys.splice(0);
     const manifestKey = await putManifest(store, id, manifest);
     await getChecked(store, manifestKey).catch((error: unknown) => {

@@ -68,12 +68,12 @@ export async function readPage(server: Source, after?: Zxid): Promise<Page> {
   const anchor = all.at(0)?.zxid === after ? all.at(0) : undefined;
   const records = anchor === undefined ? all : all.slice(1);
   if (records.some(({ zxid }, at) => after === undefined || !follows(zxid, at === 0 ? after : records[at - 1].zxid)))
-    throw failure(server, 'its transactions are not in order');
+    throw failure(server, 'the transactions that the server sent are not in order of zxid');
   const isLeader = ['leader', 'standalone'].includes(headers.get('mode') ?? '');
   return { source, time, ttlNodes, reach, isLeader, lastZxid: zxidIn(headers, server), anchor, records, bytes };
 }
 
-/** The caller reads the body to its end, or aborts the signal of the source. Throws SourceFailed. */
+/** Starts a snapshot download. The caller must read the whole body or abort `server.signal`. Throws SourceFailed. */
 export async function openSnapshot(server: Source): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
   const { headers, body } = await request(server, 'snapshot?streaming=true', Math.max(server.timeoutMs, snapshotMsMax));
   return { zxid: zxidIn(headers, server), body };
@@ -91,7 +91,7 @@ export function orFailure<T>(server: Source, decode: () => T): T {
 function zxidIn(headers: Headers, server: Source): Zxid {
   const zxid = Number(/^0x[0-9a-f]+$/.exec(headers.get('last_zxid') ?? '')?.[0]);
   if (isSafeZxid(zxid)) return zxid;
-  throw failure(server, 'the response has no zxid');
+  throw failure(server, 'the snapshot response has no zxid');
 }
 
 async function request(server: Source, command: string, firstByteMs: number) {

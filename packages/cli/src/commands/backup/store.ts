@@ -12,11 +12,11 @@ export interface Store {
   get(key: string): Promise<Uint8Array | undefined>;
   /** Writes an object atomically and durably. */
   put(key: string, bytes: Uint8Array): Promise<void>;
-  /** Succeeds if the object does not exist. */
+  /** Deletes an object from the backup store. A missing object is not an error. */
   remove(key: string): Promise<void>;
 }
 
-/** An object is missing or corrupt. */
+/** Thrown when a file or S3 object of the backup is missing or corrupt. */
 export class Damaged extends Error {
   override readonly name = 'Damaged';
 }

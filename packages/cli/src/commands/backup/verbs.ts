@@ -65,7 +65,7 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
       const value = rowOf(chain);
       await report(context, globals.output, {
         value,
-        text: () => `history ${value.history} is kept up to ${value.to}\n`,
+        text: () => `history ${value.history} is backed up to zxid ${value.to}\n`,
       });
     }
     if (keep !== undefined && performance.now() - prunedAt >= pruneEveryMs) {
@@ -86,7 +86,7 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
   }
 }
 
-/** Loops until the signal aborts or an error persists for `failingMsMax`, then throws. */
+/** Runs backup rounds until the signal aborts or an error persists for `failingMsMax`, then throws. */
 async function repeat(
   round: (known?: Chain) => Promise<Chain>,
   first: Chain,
@@ -182,7 +182,7 @@ async function removeHistory({ context, globals }: Call, store: Store, history: 
   const { chains, others } = await readCatalog(store);
   const directories = [...chains, ...others].filter((directory) => directory.history === history);
   if (directories.length === 0)
-    throw new UsageError(`there is no history ${history} here; corral backup list shows them`);
+    throw new UsageError(`no backup at this location has the history id ${history}; see corral backup list`);
   if (!(await confirmed(context, globals, `Remove all backups of history ${history}`))) return [];
   for (const directory of directories) await removeChainDir(store, directory);
   return directories.map(({ id }) => id);

@@ -6,7 +6,7 @@ import type { Preview } from '@corral/server/cluster';
 import { tableText } from '../../lib/text-table.ts';
 import { entriesOfMembersFile } from '../../ensemble/members-file.ts';
 
-/** Accepts `2`, `2,3` and `server.2`. */
+/** Parses the ids of the servers to remove. Accepts `2`, `2,3` and `server.2`. */
 export function parseLeaving(texts: readonly string[]): number[] {
   const pieces = texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
   return pieces.map((piece) => {
@@ -16,7 +16,7 @@ export function parseLeaving(texts: readonly string[]): number[] {
   });
 }
 
-/** The lines of a file with a whole configuration, without comments and version. */
+/** Reads the lines of a dynamic configuration file, dropping comments and the `version` line. */
 export function parseMembersFile(name: string, bytes: Uint8Array): string[] {
   const kept = entriesOfMembersFile(name, bytes);
   parseEnsembleConfig(kept.join('\n'));

@@ -96,7 +96,7 @@ function failIfIncomplete(failed: readonly AdminResult[]): void {
   if (failed.length > 0) throw new ProblemsFound(failed.map((one) => `${one.at}: ${failureOf(one)}`).join('\n'));
 }
 
-/** One row per key of any server, since different releases have different keys. */
+/** One table row for each setting that any server reports, since releases differ in their settings. */
 function rowsOf(
   servers: readonly Server[],
 ): { key: string; hot: boolean; values: Record<string, string | null | undefined> }[] {

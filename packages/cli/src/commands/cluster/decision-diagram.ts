@@ -5,7 +5,7 @@ import type { DecisionAnswer } from './decision.ts';
 import { inEnglish, lanesOf } from '../../diagram/diagram.ts';
 import type { Diagram } from '../../diagram/diagram.ts';
 
-/** Bounds an untrusted response: an ensemble has at most 255 servers. */
+/** Maximum number of ACKs to draw from an untrusted commit trace: an ensemble has at most 255 servers. */
 const acceptsMax = 255;
 
 export function decisionDiagram(path: string, answer: DecisionAnswer, localize = inEnglish): Diagram {
@@ -14,7 +14,7 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, localize =
   const nameOf = (id: number): string => `${localize('server', '服务器')} ${JSON.stringify(id)}`;
   const ids = [prepare?.proposed_by ?? asked, ...accept.map((one) => one.accepted_by)];
   const { lanes, laneOf } = lanesOf(ids.map(nameOf), localize);
-  // Without the proposal the leader is unknown, so no arrows can be drawn.
+  // If the trace lacks the PROPOSAL, the leader is unknown, so draw no arrows to followers.
   const followers = prepare === null ? [] : lanes.map((_, lane) => lane).slice(1);
 
   const startedAt = Math.min(...[prepare, ...accept, decide].flatMap((one) => one?.at ?? []));

@@ -11,7 +11,7 @@ import { tableText } from '../../lib/text-table.ts';
 
 export type DecisionAnswer = AdminAnswers['decision'];
 
-/** Asks every AdminServer about one write. */
+/** Asks every AdminServer what it knows about the commit of the transaction `zxid`. */
 export async function askDecision(
   zxid: string,
   admin: string | undefined,
@@ -23,7 +23,7 @@ export async function askDecision(
   return { results, best: bestAnswer(results) };
 }
 
-/** The most complete trace; null if no server has one. */
+/** Picks the most complete commit trace among the servers' responses; null if no server has one. */
 export function bestAnswer(results: readonly AdminResult<'decision'>[]): DecisionAnswer | null {
   const answers = results.flatMap(({ answer }) => (answer !== null && isDecision(answer) ? [answer] : []));
   const known = ({ prepare, accept, decide }: DecisionAnswer): number =>

@@ -16,21 +16,21 @@ export interface GuardOverride {
   readonly servers: readonly number[];
   /** Null if no quorum has formed yet. */
   readonly leader: number | null;
-  /** The named servers that did not answer, each with the reason. */
+  /** The servers given by the user that did not answer, each with the reason. */
   readonly skipped: readonly string[];
 }
 
 const electionMsMax = 5000;
 const pollMs = 100;
 
-/** Does a dry run on every voter first, and changes none unless all accept. */
+/** Lets empty servers start a new ensemble. Dry-runs on every voter first, and changes none unless all accept. */
 export async function initialize(admin: string | undefined, dryRun: boolean, globals: Globals): Promise<GuardOverride> {
   const { votes, skipped } = await askAll(admin, globals);
   const used = votes.find(({ hasData }) => hasData);
   if (used !== undefined)
     throw new Error(`the ensemble is not new: there is data on server ${used.id} (${used.at}); run corral doctor`);
   const voters = votes.filter(({ isVoter }) => isVoter);
-  if (voters.length === 0) throw new Error('none of these servers is a voter');
+  if (voters.length === 0) throw new Error('cannot initialize the ensemble: none of these servers is a voter');
   const observers = votes.filter(({ isVoter }) => !isVoter).map(({ id }) => id);
   const command = `initialize?empty_observers=${observers.join()}` as const;
   const ports = await Promise.all(voters.map((vote) => adminOf(vote, globals)));
@@ -40,7 +40,7 @@ export async function initialize(admin: string | undefined, dryRun: boolean, glo
   try {
     await post(ports, command, globals);
   } catch (error) {
-    // The first servers may already have elected a leader, which makes the others reject the command.
+    // Ignore the error if a leader exists: the servers that already got the command may have formed a quorum.
     if ((await leaderAt(ports, globals)) === null) throw error;
   }
   return { servers, leader: await leaderAt(ports, globals), skipped };

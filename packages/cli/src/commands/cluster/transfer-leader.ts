@@ -52,7 +52,7 @@ export async function transferLeader(
       .find((id) => typeof id === 'number' && id !== from);
     if (typeof to === 'number') return { from, to, ms: Math.round(performance.now() - started) };
     if (performance.now() - started > timeoutMs)
-      throw new Error(`server ${from} has handed over, but there is no leader after ${timeoutMs / 1000} s`);
+      throw new Error(`server ${from} has given up leadership, but there is no leader after ${timeoutMs / 1000} s`);
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }

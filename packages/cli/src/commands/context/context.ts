@@ -102,7 +102,7 @@ const unknown = (name: string): UsageError =>
 
 function entryOf(server: string, flags: AddFlags): SavedContext {
   const { user, sasl, passwordEnv, passwordCommand, ca, cert, key, clientConfiguration } = flags;
-  // An unset shell variable must not replace a working context.
+  // Reject an empty host list, as from an unset shell variable, so that it cannot overwrite a working context.
   if (server.trim() === '') throw new UsageError('the list of hosts is empty: expected host:port,...');
   if ((ca ?? cert) !== undefined && `${ca ?? ''}${cert ?? ''}` === '')
     throw new UsageError(

@@ -34,7 +34,7 @@ export async function source(
   context: Context,
 ): Promise<Copied> {
   if (to === from || to.startsWith(from === '/' ? '/' : `${from}/`)) {
-    throw new UsageError(`${to} is inside ${from}`);
+    throw new UsageError(`the destination ${to} is inside ${from}, the source`);
   }
   const found = await readNodes(task.client, from, task.call, { recursive: flags.recursive === true });
   const children = (await task.client.exists(from, task.call))?.numChildren ?? 0;

@@ -71,7 +71,9 @@ export function registerCreate(program: Command, context: Context): void {
 
 const levelsPerCall = 500;
 
-/** The bytes to write grow with the square of the depth, so each part of a deep path gets its own --timeout. */
+/**
+ * Creates a deep path's ancestors in chunks, each with its own --timeout: the bytes sent are quadratic in the depth.
+ */
 async function createDeepAncestors({ client, call }: Task, path: string, flags: CreateFlags): Promise<void> {
   const names = path.split('/');
   if (names.length <= levelsPerCall) return;

@@ -56,7 +56,7 @@ export function registerExport(program: Command, context: Context): void {
   );
 }
 
-/** A missing node is an error here, not an empty export. */
+/** Reads the subtree to export. Throws if its root is missing, instead of producing an empty export. */
 async function read(location: TreeSource, globals: GlobalOptions, context: Context): Promise<Copied> {
   if (location.kind === 'file') {
     const found = await readTreeSource(location, globals, context, { complete: true });

@@ -50,7 +50,7 @@ function adviseCopy(error: unknown): never {
   throw error;
 }
 
-/** One multi, which fails if a source node has changed since it was read. */
+/** Moves the nodes atomically in one multi, which fails if a source node has changed since it was read. */
 async function move({ client, call }: Task, nodes: readonly CopiedNode[], from: string, to: string): Promise<void> {
   const multi = client.multi();
   for (const node of nodes) multi.create(absolutePath(to, node.path), node.data, createOptionsOf(node));

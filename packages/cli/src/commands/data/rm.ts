@@ -16,7 +16,7 @@ interface RmFlags {
   readonly recursive?: boolean;
 }
 
-/** Deletes in flight at once. */
+/** Maximum number of concurrent delete requests. */
 const windowSize = 64;
 
 export function registerRm(program: Command, context: Context): void {

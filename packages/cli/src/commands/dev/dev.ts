@@ -46,7 +46,7 @@ export function registerDev(program: Command, context: Context): void {
       if (persist === undefined && command.getOptionValueSource('basePort') === 'cli')
         throw new UsageError('--base-port is for an ensemble with --persist');
       if (persist === undefined && (flags.console ?? 'write') !== 'write')
-        throw new UsageError(`--console ${flags.console} is for an ensemble with --persist`);
+        throw new UsageError(`--console ${flags.console} is for an ensemble with --persist and --nodes above 1`);
       // Install the signal handlers now, so that Ctrl-C shuts down cleanly and removes the temporary directory.
       context.interrupted();
       const playground = await start(nodes, flags, context);
@@ -139,7 +139,7 @@ async function seed({ connectString, caFile }: Playground, file: string, context
     const differences = compare(nodes, there.nodes, { acls: false }).filter(({ kind }) => kind === 'missing');
     const task = { client, call: {} };
     await apply(task, await plan(task, writesOf(differences, '/'), context), context);
-    context.stderr.write(`${differences.length} nodes from ${file}\n`);
+    context.stderr.write(`${differences.length} nodes loaded from ${file}\n`);
   } finally {
     await client.close();
   }

@@ -27,7 +27,7 @@ export async function supervise(playground: Playground, context: Context): Promi
   const { stdin, stdout } = context;
   const signal = context.interrupted();
   if (signal.aborted) return;
-  // A terminal gets one line that is rewritten, so it must not wrap.
+  // On a terminal, the status line is redrawn in place, so it must fit the width without wrapping.
   const screen = context.terminal?.output as WriteStream | undefined;
   const show = (text: string): unknown =>
     screen?.write(`\r\x1b[2K${text.slice(0, (screen.columns || 80) - 1)}`) ?? stdout.write(`${text}\n`);

@@ -45,7 +45,7 @@ export class ProcessMember implements Member {
 
   async restart(): Promise<string> {
     const { id, dir, ports } = this.#layout;
-    if (this.#child !== undefined) throw new Error(`server ${id} is running; k ${id} Enter kills it`);
+    if (this.#child !== undefined) throw new Error(`server ${id} is running; to kill it, type k ${id} and press Enter`);
     const [program, ...args] = [...ownCommand(), 'server', join(dir, 'zoo.cfg')];
     const env = { ...this.#context.env, LOG_FORMAT: 'json' };
     // Detached: Ctrl-C reaches only this process, which forwards it once.

@@ -156,7 +156,7 @@ async function repairAndPrint(
 ): Promise<void> {
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const result = await how(directories, stamp, { dryRun });
-  const needless = how === restoreVote ? 'This member has its vote.' : 'The directory needs no repair.';
+  const needless = how === restoreVote ? 'This member can already vote.' : 'The directory needs no repair.';
   const why = result.diagnosis.starts ? needless : 'The server could not start afterwards; see the errors below.';
   const done =
     result.actions.length > 0

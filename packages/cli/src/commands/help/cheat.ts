@@ -47,7 +47,7 @@ export function registerCheat(program: Command, context: Context): void {
     .description('print a cheat sheet of common commands')
     .action((topic: string | undefined, _options: unknown, own: Command) => {
       if (topic !== undefined && !Object.hasOwn(sheets, topic)) {
-        throw new UsageError(`there is no sheet "${topic}"; there are ${Object.keys(sheets).join(', ')}`);
+        throw new UsageError(`there is no cheat sheet "${topic}"; the topics are ${Object.keys(sheets).join(', ')}`);
       }
       const { output, color } = globalsOf(own);
       const { bold, dim } = colorsFor(context.stdout, context, color);

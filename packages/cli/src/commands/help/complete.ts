@@ -74,7 +74,7 @@ async function paths(word: string, before: readonly string[], context: Context):
       return children.map((name) => joined(parent, name));
     });
   } catch {
-    // An error message would garble the line being typed.
+    // Offer no completions on failure: an error message would garble the line being typed.
     return [];
   }
 }

@@ -69,7 +69,7 @@ function attempt<T>(read: () => T): T | undefined {
 const flagVariables = ['JAVA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 const scriptBytesMax = 1 << 16;
 
-/** Reads the files in the order of Debian's scripts, and then in that of zkEnv.sh. */
+/** Collects JVM options from ZooKeeper's environment scripts: Debian's first, then those that zkEnv.sh reads. */
 export function scriptsOf(configFile: string): Java {
   const dir = dirname(configFile);
   const isThere = (file: string): boolean => statSync(file, { throwIfNoEntry: false }) !== undefined;
@@ -93,7 +93,10 @@ export function scriptsOf(configFile: string): Java {
   return { source, flags, doubts: [...doubts, ...argumentFiles(flags)] };
 }
 
-/** True if an unresolved part of the word could affect Corral. The heap size or log directory cannot. */
+/**
+ * True if a JVM argument with an unexpanded shell expression may hide a setting that Corral needs. Heap size and log
+ * directory options do not count.
+ */
 function mayHideSetting(word: string): boolean {
   if (!word.includes(unknown) || word.startsWith('-X')) return false;
   const key = /^-D([\w.-]+)=/.exec(word)?.[1];

@@ -11,7 +11,7 @@ const name = 'corral';
 const peers = `${name}-peers`;
 const adminPort = 8080;
 
-/** Time for the leader handover and the writes in flight. */
+/** The pod's termination grace period: time to hand over leadership and finish the writes in flight. */
 const graceSeconds = 60;
 
 type KubernetesPlan = Pick<Plan, 'members' | 'ports' | 'reconfig' | 'tls'>;
@@ -19,7 +19,7 @@ type KubernetesPlan = Pick<Plan, 'members' | 'ports' | 'reconfig' | 'tls'>;
 const tlsDir = '/etc/corral-tls';
 const podHost = (id: number): string => `${name}-${id - 1}.${peers}`;
 
-/** Names for the one certificate that all pods share. Clients also come through the service. */
+/** Host names for the certificate that all pods share. For client TLS, they include the Kubernetes Service. */
 export const clusterHosts = ({ members }: KubernetesPlan, purpose: Purpose): string[] => [
   ...members.map(({ id }) => podHost(id)),
   ...(purpose === 'clients' ? [name] : []),

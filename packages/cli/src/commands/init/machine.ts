@@ -64,7 +64,7 @@ export function machineFiles(plan: Plan, member: PlannedMember): Files {
 export const logSubdirectory = ({ dataDir, dataLogDir }: Plan): string =>
   dataLogDir === dataDir ? 'data' : 'data-log';
 
-/** The command on the machines. For a bare name, systemd looks in /usr/local/bin and /usr/bin. */
+/** The command that runs Corral on the servers. systemd looks up a bare name in /usr/local/bin and /usr/bin. */
 export const commandIn = (installDir: string | undefined): string =>
   installDir === undefined ? 'corral' : `/usr/bin/node ${installDir}/packages/cli/bin/corral.js`;
 

@@ -19,7 +19,7 @@ export function hostFiles(host: Host): Files {
   ]);
 }
 
-/** The standard unit, with this host's user and paths. */
+/** Generates Corral's systemd unit with the user and paths of this host's ZooKeeper installation. */
 function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
   const { dataDir, dataLogDir, reconfigEnabled, auditFile } = loaded.config;
   const confDir = dirname(configFile);

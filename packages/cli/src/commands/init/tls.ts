@@ -9,7 +9,7 @@ const storeLines = (prefix: string, dir: string, purpose: Purpose): string[] => 
   `${prefix}.crl.location=${dir}/${purpose}-crl.pem`,
 ];
 
-/** The lines of zoo.cfg for files in `dir`. */
+/** The TLS settings for zoo.cfg, with the key stores and CA certificates located in `dir`. */
 export function tlsLines({ tls, ports }: Pick<Plan, 'tls' | 'ports'>, dir: string): string[] {
   const lines = {
     members: [

@@ -23,7 +23,7 @@ export interface Host {
   readonly source: string;
   /** The `-D` arguments that have an effect. They may hold secrets. */
   readonly properties: readonly string[];
-  /** `properties` as `key=value`, with secrets masked. */
+  /** The Java system properties that Corral keeps, for display: `key=value`, with secrets masked. */
   readonly kept: readonly string[];
   readonly changes: readonly string[];
 }
@@ -31,7 +31,10 @@ export interface Host {
 const notSeen =
   'no running ZooKeeper was found, so arguments in its unit or in other scripts are lost: run this as root while it runs';
 
-/** `jvmFlags` replaces the search for Java's arguments. Throws ProblemsFound unless Corral can take over. */
+/**
+ * Inspects the local ZooKeeper installation; throws ProblemsFound if Corral cannot replace it. If `jvmFlags` is given,
+ * ZooKeeper's JVM arguments are not auto-detected.
+ */
 export async function examineHost(file: string, jvmFlags: string | undefined): Promise<Host> {
   const configFile = resolve(file);
   if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
@@ -64,7 +67,7 @@ export async function examineHost(file: string, jvmFlags: string | undefined): P
   );
   const properties = used.map(({ flag }) => flag);
   await lookUpOwnHost(inputWith(properties));
-  // Also validate the dropped flags: one may be a misplaced security setting, which must be an error.
+  // Also validate the JVM flags that Corral drops: one may be a misplaced security setting, which must be an error.
   load(inputWith(flags));
   const { loaded, notes } = load(inputWith(properties));
   const owner = ownerOf(loaded.config.dataDir)!;

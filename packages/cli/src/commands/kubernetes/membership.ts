@@ -42,24 +42,28 @@ export async function nextChange(
   const absent = down.filter((pod) => isIn(wanted, pod)).map((pod) => `${podOf(pod)} does not serve (${pod.problem})`);
   if (absent.length > 0) throw new Error(absent.join('; '));
   if (joining.length > 0) return { kind: 'incremental', joining: [lineOf(joining[0])], leaving: [] };
-  // Kubernetes may still reject the upgrade, so members leave early only if their pods would not wait for the quorum.
+  // Kubernetes may still reject the upgrade. So remove members before it only if their pods would stop on SIGTERM
+  // without waiting until the remaining voters have a quorum.
   const wouldWait = current.length > 2 && pods.every((pod) => pod.state !== undefined || down.includes(pod));
   if (beforeUpgrade && wouldWait) return undefined;
   const running = leaving.filter(({ state }) => state === 'running').map(podOf);
   if (!beforeUpgrade && running.length > 0)
     throw new Error(`the chart no longer lists ${running.join(', ')}, but the StatefulSet has not scaled down`);
   const sids = leaving.map(({ sid }) => sid);
-  // Remove all in one step, because a terminating pod waits only briefly once two voters are left.
+  // Remove all leaving members in one reconfig: a terminating pod waits only briefly once two voters are left.
   if (!beforeUpgrade && leaving.some(({ state }) => state !== undefined))
     return { kind: 'incremental', joining: [], leaving: sids };
   // Remove a failed member first, or the smaller quorum might depend on it.
   return { kind: 'incremental', joining: [], leaving: [down.at(0)?.sid ?? Math.max(...sids)] };
 }
 
-/** A running pod adds itself, and removes the members whose pods are gone. Its mounted list may be out of date. */
+/**
+ * Reconfigures the ensemble from a running pod: adds that pod, and removes the members whose pods are gone. The member
+ * list mounted from the Helm chart may be out of date.
+ */
 export class Membership {
   readonly #view: PodView;
-  /** The members that this pod knows of. If any other member joins, the mounted list is stale. */
+  /** The members this pod knows of. If an unknown member joins, the mounted member list is stale. */
   #known: readonly Member[] | undefined;
   #memberAt = -Infinity;
 
@@ -67,7 +71,7 @@ export class Membership {
     this.#view = view;
   }
 
-  /** The reconfiguration that this pod should submit, if any. Rejects as `nextChange` does. */
+  /** The reconfiguration that this pod should submit, if any. Rejects while the pods are not ready for it. */
   async next(listed: readonly Member[]): Promise<Step | undefined> {
     const { self, members, ask, now } = this.#view;
     const current = members();

@@ -17,7 +17,9 @@ const states = ['running', 'terminating', 'stopping'] as const;
 export type PodState = (typeof states)[number];
 
 export interface Peer {
-  /** Undefined if the pod is down, or runs an older image or chart. */
+  /**
+   * The shutdown state that the pod reports. Undefined if it is down, or its image or chart is too old to report one.
+   */
   readonly state: PodState | undefined;
   /** The reason why the pod is not serving; undefined if it is. */
   readonly problem: string | undefined;
@@ -25,12 +27,12 @@ export interface Peer {
 
 export type AskPeer = (member: Member) => Promise<Peer>;
 
-/** Longer than cluster DNS caches the answers from before this pod started. */
+/** Time after pod startup by which cluster DNS caches no longer hold answers from before the start. */
 const dnsSettledSeconds = 60;
 
 /**
- * Set only by charts whose grace period lets a pod wait. It is a variable because older images would reject an unknown
- * flag.
+ * The port on which pods report their shutdown state to each other. Set only by charts whose grace period lets a pod
+ * delay its exit. It is an environment variable because older images would reject an unknown flag.
  */
 export function statePortOf({ POD_STATE_PORT: text }: NodeJS.ProcessEnv): number | undefined {
   if (text === undefined) return undefined;

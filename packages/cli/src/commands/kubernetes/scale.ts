@@ -66,7 +66,7 @@ export async function scale(
 
 const names = (members: readonly Member[]): string => members.map(podOf).join(', ');
 
-/** If minServerId changed, the hook would remove members whose pods are staying. */
+/** Throws if an upgrade changes the pods' server ids (minServerId): members whose pods stay would be removed. */
 function refuseRenaming(present: readonly Member[], wanted: readonly Member[]): void {
   const nameOf = (member: Member): string => `server ${member.sid} at ${hostOf(member)}`;
   const at = wanted.findIndex((member, index) => index < present.length && nameOf(member) !== nameOf(present[index]));

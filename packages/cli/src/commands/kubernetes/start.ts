@@ -1,6 +1,6 @@
-// corral kubernetes start. Settings come from the chart at every start; the member list only until the volume has a
-// committed configuration. It never writes `initialize`: an empty server may vote after syncing with a leader, or once
-// all initial members report that they are empty (decision 30).
+// corral kubernetes start: runs a pod's server. Settings come from the Helm chart at every start; the member list only
+// until the volume has a committed configuration. No `initialize` file is written: an empty server may vote after
+// syncing with a leader, or once all initial members report that they are empty (design decision 30).
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -57,11 +57,12 @@ export async function start(pod: string, flags: StartFlags, globals: GlobalOptio
       stop.abort();
     } catch (error) {
       const { message } = error as Error;
-      if (message !== lastProblem) context.stderr.write(`corral: the mounted files cannot be read again: ${message}\n`);
+      if (message !== lastProblem)
+        context.stderr.write(`corral: cannot reload the mounted ConfigMap and Secrets: ${message}\n`);
       lastProblem = message;
     }
   }, refreshMs);
-  // With a zoo.cfg, each ZOO_* default of the image would be ignored with a warning.
+  // Drop the image's ZOO_* variables: given a zoo.cfg, the server would ignore each of them with a warning.
   const env = Object.fromEntries(Object.entries(context.env).filter(([name]) => !name.startsWith('ZOO_')));
   return runServer(argv, env, stop.signal).finally(() => {
     clearInterval(timer);
@@ -124,7 +125,7 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
   };
 }
 
-/** Probes and Prometheus call the pod's address. `::` would fail on a machine without IPv6. */
+/** The wildcard listen address for the pod's IP family, for probes and Prometheus. `::` would fail without IPv6. */
 function wildcardFor(ip = '0.0.0.0'): string {
   if (isIP(ip) === 0) throw new UsageError(`--ip ${ip}: expected an IP address`);
   return isIP(ip) === 6 ? '::' : '0.0.0.0';

@@ -23,7 +23,7 @@ const electionMs = 15_000;
 const recoveryMs = 120_000;
 /** Time for the kubelet to update the mounted member list in the other pods. */
 const removalMs = 120_000;
-/** Pods that receive SIGTERM within this time were deleted together. */
+/** Pods that receive SIGTERM within this interval of each other count as deleted together. */
 const togetherMs = 30_000;
 /** If all pods were deleted together and none returns within this time, the StatefulSet was scaled to 0 or deleted. */
 const shutdownMs = 300_000;
@@ -42,7 +42,7 @@ export class Termination {
     this.#noQuorumDeadline = this.#startedAt + electionMs;
   }
 
-  /** Resolves to why the pod may stop now, or to undefined. */
+  /** Resolves to the reason why the pod may stop now, or to undefined if it must keep running. */
   async poll(): Promise<string | undefined> {
     if ((await this.#reasonToStop()) === undefined) return undefined;
     // Announce `stopping`, then check again: of two pods that decide at once, at least one sees the other.
@@ -57,13 +57,13 @@ export class Termination {
     const voters = members().filter(({ role }) => role === 'participant');
     const peers = voters.filter(({ sid }) => sid !== self.sid);
     const quorum = Math.floor(voters.length / 2) + 1;
-    if (voters.length === 0) return 'it has not joined an ensemble';
+    if (voters.length === 0) return 'this pod has not joined an ensemble';
     if (peers.length < quorum) return this.#reasonWithoutRedundancy(peers);
     const [own, ...others] = await Promise.all([self, ...peers].map(async (one) => ({ ...one, ...(await ask(one)) })));
     const serving = others.filter(({ problem }) => problem === undefined);
-    // The lowest pod stops first, because it is the one that returns after scaling down.
+    // Of the terminating pods, the lowest server id stops first: after a scale-down, that pod is the one that restarts.
     const staying = serving.filter(({ sid, state }) => state !== 'terminating' || sid > self.sid);
-    if (staying.length >= quorum) return `${staying.length} of ${voters.length} voters serve without it`;
+    if (staying.length >= quorum) return `${staying.length} of ${voters.length} voters serve without this pod`;
     const missing = others
       .filter((other) => !staying.includes(other))
       .map((other) => `${podOf(other)}: ${other.problem ?? 'it stops first'}`);
@@ -74,18 +74,22 @@ export class Termination {
     return this.#reasonToGiveUp(own, serving, quorum);
   }
 
-  /** Why a pod may stop among 1 or 2 voters. Scaling from 2 to 1 must reconfigure first, or the quorum is lost. */
+  /**
+   * With only 1 or 2 voters: the reason why this pod may stop now, or undefined if it must wait. Scaling from 2 to 1
+   * must reconfigure first, or the quorum is lost.
+   */
   #reasonWithoutRedundancy(peers: readonly Member[]): string | undefined {
     const { self, now, log } = this.#view;
     if (peers.every(({ sid }) => sid > self.sid) || now() - this.#startedAt >= removalMs)
-      return `an ensemble of ${peers.length + 1} has no quorum without it in any case`;
+      return `an ensemble of ${peers.length + 1} has no quorum without this pod, so waiting cannot help`;
     log(`${podOf(self)} delays its shutdown for up to ${removalMs / 1000} s, in case the ensemble scales from 2 to 1`);
     return undefined;
   }
 
   #reasonToGiveUp(own: Voter, serving: readonly Voter[], quorum: number): string | undefined {
     const now = this.#view.now();
-    if (own.problem !== undefined) return now >= this.#noQuorumDeadline ? 'it is not part of a quorum' : undefined;
+    if (own.problem !== undefined)
+      return now >= this.#noQuorumDeadline ? 'this pod is not part of a quorum' : undefined;
     this.#noQuorumDeadline = now + recoveryMs;
     const waitedMs = now - this.#startedAt;
     if (waitedMs >= togetherMs && serving.some(({ state }) => state !== 'terminating')) this.#mayBeShutdown = false;

@@ -14,6 +14,6 @@ const otherDefaults: readonly (readonly [key: string, text: string])[] = [
   ],
 ];
 
-/** Describes each differing default whose key is not in `set`. */
+/** Describes the settings whose default differs between Corral and ZooKeeper, except the keys in `set`. */
 export const changedDefaults = (set: ReadonlySet<string>): string[] =>
   otherDefaults.filter(([key]) => !set.has(key)).map(([key, text]) => `unless ${key} is set, ${text}`);

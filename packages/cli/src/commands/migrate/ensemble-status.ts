@@ -29,7 +29,10 @@ export interface Facts extends Pick<ClusterStatus, 'quorum' | 'problems'> {
   readonly members: readonly Member[];
   /** A --server value without credentials. Lists the members reachable with the caller's TLS setting. */
   readonly connectString: string;
-  /** Corral's access rules exist. Like `hasKeyedSessions`, checked only with --back while all members run Corral. */
+  /**
+   * True if the ensemble has Corral access rules. Checked only with --back and while all members run Corral, as is
+   * `hasKeyedSessions`.
+   */
   readonly hasAccessRules: boolean;
   readonly hasKeyedSessions: boolean;
 }
@@ -87,7 +90,7 @@ async function portOf({ address, state }: MemberStatus, tls: Port['tls'], queryM
   return (await askServer({ ...plain, tls }, queryMs)).kind === 'unreachable' ? plain : { ...plain, tls };
 }
 
-/** A new leader reports counter 0 of its epoch, which is not a transaction that followers could have. */
+/** True if `zxid` has caught up with the leader's. A new leader reports counter 0, which is not a real transaction. */
 const hasReached = (zxid: bigint, leaders: bigint): boolean => zxid >= leaders || (leaders & 0xffff_ffffn) === 0n;
 
 /** Detects features that ZooKeeper lacks. The id of a new session reveals its password scheme, and needs no permission. */

@@ -77,7 +77,7 @@ export function clients(members: readonly Member[]): ClientHost[] {
 
 const hasSession = ({ session }: Connection): boolean => session !== null && session !== '0x0';
 
-/** The first release with an operation of this abbreviation, if newer than 3.4. */
+/** The ZooKeeper release that introduced the operation that `cons` abbreviates as `short`, if newer than 3.4. */
 function releaseOf(short: string): string[] {
   const releases = Object.values(ops).flatMap((op) => (op.short === short ? [op.since] : []));
   return releases
@@ -131,7 +131,7 @@ export const unknowns = (members: readonly Member[]): string[] =>
     return lacking.length === 0 ? [] : [text(namesOf(lacking))];
   });
 
-/** Information that no server reports. */
+/** Information that a migration check cannot get from running servers, because ZooKeeper does not report it. */
 export const unknowable = [
   'some keys of zoo.cfg, such as reconfigEnabled, sslQuorum and autopurge.*: ZooKeeper does not report them; corral init --from reads them',
   'the library and version of a client: the protocol carries neither, and only a last request can hint at a release',

@@ -6,13 +6,13 @@ import { differences, nameOf } from './findings.ts';
 
 export interface Goal {
   readonly to: Product;
-  /** With --back, accept that sessions with Corral's passwords expire. */
+  /** When migrating back to ZooKeeper (--back), accept that sessions with Corral-generated passwords will expire. */
   readonly mayExpireSessions: boolean;
 }
 
 const turns: Readonly<Record<string, number | undefined>> = { observer: 0, leader: 2 };
 
-/** The members that are still to move: observers, followers, and last the leader, so that there is only one election. */
+/** The members still to migrate, in order: observers, followers, then the leader, so there is only one election. */
 export function remaining({ members }: Facts, { to }: Goal): Member[] {
   const turn = ({ role }: Member): number => turns[role ?? ''] ?? 1;
   const direction = to === 'Corral' ? 1 : -1;
@@ -28,7 +28,9 @@ export function obstacles(facts: Facts, goal: Goal): string[] {
   const next = remaining(facts, goal).at(0);
   const lastVote = next?.type === 'participant' && (facts.quorum?.survives ?? 0) < 1;
   return [
-    ...(lastVote ? ['the ensemble survives no failure, and stopping a voter is one: add voters first'] : []),
+    ...(lastVote
+      ? ['the ensemble survives no failure, so stopping a voter would lose the quorum: add voters first']
+      : []),
     ...(goal.to === 'Corral' ? facts.members.flatMap(incompatibilities) : rollbackObstacles(facts, goal)),
     ...differences(facts.members)
       .filter(({ key }) => shared.includes(key))
@@ -67,7 +69,10 @@ function rollbackObstacles({ hasAccessRules, hasKeyedSessions }: Facts, { mayExp
   return [...(hasAccessRules ? [rules] : []), ...(hasKeyedSessions && !mayExpireSessions ? [passwords] : [])];
 }
 
-/** Only one member is ever next, so that two operators who ask at the same time do not stop two. */
+/**
+ * The reasons why member `id` is not the next to migrate. The order is fixed, so that two operators working at the same
+ * time never stop two members.
+ */
 export function outOfTurn(id: number, facts: Facts, goal: Goal): string[] {
   const left = remaining(facts, goal);
   if (left.at(0)?.id === id) return [];

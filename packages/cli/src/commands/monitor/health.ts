@@ -27,7 +27,9 @@ export function registerHealth(program: Command, context: Context): void {
     .action(async (file: string | undefined, flags: { live?: boolean; wait?: string }, own: Command) => {
       const { output, timeout } = globalsOf(own);
       if (['server', 'context'].some((name) => program.getOptionValueSource(name) === 'cli'))
-        throw new UsageError('health asks the server on this machine; corral ping asks others');
+        throw new UsageError(
+          'corral health checks only the server on this machine; use corral ping for remote servers',
+        );
       const deadline = performance.now() + (flags.wait === undefined ? 0 : parseDuration(flags.wait));
       const config = await configOf(file, context);
       for (;;) {

@@ -49,7 +49,7 @@ function timeline(views: readonly SessionView[], end: SessionEnd | null): Event[
     const name = serverText(view.server);
     return [
       ...view.visits.flatMap((visit) => visitEvents(visit, name, end)),
-      // Skip moves to servers that responded, since those report the connection themselves.
+      // Omit the session's moves to servers that answered our query: their own records show the connection.
       ...view.moves.filter(({ to }) => !asked.has(to)).map(({ at, to }): Event => [at, `moved to ${serverText(to)}`]),
       ...view.outages.map(({ kind, from, to }): Event => {
         const what = kind === 'stall' ? 'stalled' : 'had no leader';

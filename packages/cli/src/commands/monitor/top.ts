@@ -24,7 +24,7 @@ interface Row {
   readonly role: string;
   readonly zxid: string | null;
   readonly clients: number | null;
-  /** Packets per second since the previous sample; null for the first. The same holds for `sent`. */
+  /** Packets received (and, below, sent) per second since the previous sample; null for the first sample. */
   readonly received: number | null;
   readonly sent: number | null;
   readonly queued: number | null;

@@ -45,7 +45,10 @@ export function registerLock(program: Command, context: Context): void {
             ? await mutex.tryAcquire()
             : await waitFor(context, flags.wait, (signal) => mutex.acquire({ signal }));
         if (held === null)
-          throw new CodedError('NodeExists', `${path} is taken; corral lock ${shellQuote(path)} --list shows by whom`);
+          throw new CodedError(
+            'NodeExists',
+            `the lock ${path} is taken; corral lock ${shellQuote(path)} --list shows by whom`,
+          );
         try {
           return await runHeld(child, held, path, context);
         } finally {

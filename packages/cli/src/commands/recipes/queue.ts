@@ -90,7 +90,7 @@ export function registerQueue(program: Command, context: Context): void {
 function parsePriority(text: string): number {
   const priority = parseCount(text);
   if (priority <= 999) return priority;
-  throw new UsageError(`a priority is 0 to 999, not ${text}`);
+  throw new UsageError(`--priority must be 0 to 999, not ${text}`);
 }
 
 function registerPut(queue: Command, context: Context): void {
@@ -168,7 +168,7 @@ async function take(task: Task, path: string, taking: Taking, context: Context):
         if (code === 0) await message.ack();
         else if (!message.signal.aborted) await message.nack();
       } catch (error) {
-        // The claim was lost in an outage, so the item will be redelivered.
+        // With --loop, carry on if this consumer lost its claim on the item in an outage: the queue will redeliver it.
         if (taking.loop !== true || !message.signal.aborted) throw error;
         context.stderr.write(line(`lost the claim on an item, which will be redelivered: ${(error as Error).message}`));
       }
@@ -181,7 +181,7 @@ async function take(task: Task, path: string, taking: Taking, context: Context):
   return waitFor(context, taking.wait, work);
 }
 
-/** Without a command, prints the item. It may be acknowledged only after stdout is flushed. */
+/** Passes a queue item to the user's command. With no command, prints the item and flushes stdout before the ack. */
 async function deliver(
   { value: item, attempts, signal }: Message<Uint8Array>,
   path: string,

@@ -95,7 +95,7 @@ const revoke: Edit = (before, [role, path]) =>
     return { rules: Object.fromEntries(Object.entries(rules).filter(([other]) => other !== path)) };
   });
 
-/** A new hash of a digest user replaces the old one in every role. */
+/** Adds a member to a role. If a digest user's password has changed, its hash is updated in every role. */
 const bind: Edit = (before, [role, who], password) => {
   const member = memberFor(before, who, password);
   const renewed = (other: string): string => (shownMember(other) === shownMember(member) ? member : other);
@@ -162,7 +162,7 @@ function warningsOf(document: AccessDocument): string[] {
   ];
 }
 
-/** A dry run. Predicts a lockout from the identity names that whoAmI returns. */
+/** Computes the new access rules without writing them. Uses whoAmI to predict if they would lock the caller out. */
 async function previewRules(task: Task, change: Change): Promise<AccessDocument> {
   const next = change((await readRules(task)).document);
   encodeRules(next);

@@ -111,7 +111,10 @@ async function setAcl(path: string, rules: string, command: Command, context: Co
   });
 }
 
-/** Servers accept a password in place of its hash. It matches no login, so only a superuser could undo the change. */
+/**
+ * Rejects admin ACL entries with a password in place of its hash. Servers accept them, but no login would match, so
+ * only a superuser could undo the change.
+ */
 function checkAdminHashes(acl: readonly Acl[]): void {
   const admins = acl.filter((rule) => (rule.perms & perms.admin) !== 0);
   if (

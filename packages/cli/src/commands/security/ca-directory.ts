@@ -14,7 +14,7 @@ import { writeAtomically } from '../../lib/atomic-file.ts';
 
 export const readPem = (file: string): string => decodePem(file, readFileSync(file));
 
-/** `issued` holds every certificate so far: a revocation must also cover those from before a renewal. */
+/** The CA's own files. `issued` lists every certificate ever issued, so that revoking also covers pre-renewal ones. */
 const own = { cert: 'ca.pem', key: 'ca.key', crl: 'crl.pem', issued: 'issued.pem' };
 const secret = { mode: 0o600 };
 
@@ -75,7 +75,7 @@ export class CaDirectory {
     return file;
   }
 
-  /** Also deletes the key store, or the next renewal would issue a valid certificate again. */
+  /** Revokes the certificates of `name` and deletes its key store, so that a renewal does not issue a new one. */
   async revoke(name: string): Promise<void> {
     const certs = this.#issuedTo(name).map(String);
     const list = await revocationList(this.#authority(), certs, readPem(this.crlFile));
@@ -102,7 +102,7 @@ export class CaDirectory {
       throw new UsageError(`${this.caFile} has expired; make a new authority with corral certs init --dir`);
     const key = readPem(join(this.#dir, own.key));
     if (!certificate.checkPrivateKey(createPrivateKey(key)))
-      throw new UsageError(`${own.key} is not the key of ${this.caFile}`);
+      throw new UsageError(`${own.key} is not the private key of ${this.caFile}`);
     return { cert: certificate.toString(), key };
   }
 

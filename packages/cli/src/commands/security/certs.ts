@@ -94,7 +94,7 @@ const renew: Verb = async (directory, names, { hosts, days }) => {
     throw new UsageError('--hosts is for one certificate: corral certs renew NAME --hosts a,b');
   const requests = (names.length > 0 ? names : directory.names()).map((name) => {
     const old = directory.certificateOf(name);
-    // Certificates are backdated by one day.
+    // The old certificate's lifetime in days, not counting the one day by which certificates are backdated.
     const daysBefore = Math.max(1, daysUntil(Date.parse(old.validTo), Date.parse(old.validFrom)) - 1);
     return {
       name,
@@ -130,7 +130,8 @@ async function show(
 ): Promise<void> {
   const { passwordEnv } = command.opts<Flags>();
   const password = passwordEnv === undefined ? '' : context.env[passwordEnv];
-  if (password === undefined) throw new UsageError(`the password is expected in ${passwordEnv}, which is not set`);
+  if (password === undefined)
+    throw new UsageError(`the password is expected in the environment variable ${passwordEnv}, which is not set`);
   const rows = files.flatMap((file) =>
     readCertificates({ file, password }).map((certificate) => ({
       file,

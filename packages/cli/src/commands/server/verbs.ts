@@ -18,7 +18,7 @@ export type Verb = (typeof verbs)[number];
 export interface Service {
   /** Arguments of `corral server`: a configuration file and settings. */
   readonly argv: readonly string[];
-  /** Runs corral: the interpreter and its script, or the single executable. */
+  /** The command line that runs corral: node and the script's path, or the single executable. */
   readonly command: readonly string[];
   readonly cwd: string;
   readonly context: Pick<Context, 'env' | 'stdout' | 'stderr'>;
@@ -150,7 +150,7 @@ async function stop(config: Config, service: Service): Promise<number> {
   const deadline = performance.now() + stopMsMax;
   while (isAlive(pid) && performance.now() < deadline) await sleep(pollMs);
   if (isAlive(pid)) {
-    context.stdout.write(`process ${pid} is still busy after ${stopMsMax / 1000} s\n`);
+    context.stdout.write(`process ${pid} has not exited after ${stopMsMax / 1000} s\n`);
     return exitCodes.failed;
   }
   removePid(file);

@@ -25,7 +25,7 @@ const inClone = (path: string): URL => new URL(`../../../${path}`, pathToFileURL
 export async function patchedSimulator(defects: readonly string[]): Promise<Simulator> {
   const program = 'dist/programs/tests/simulation/mutants/mutant.js';
   if (isSea() || !['packages/sim/mutants', program].every((path) => existsSync(inClone(path))))
-    throw new UsageError('a defect is a patch of the sources: run this in a clone of Corral, after npm run build');
+    throw new UsageError('a simulated defect is a source patch: run this in a clone of Corral, after npm run build');
   const tools = (await import(inClone(program).href)) as MutantTools;
   const unknown = defects.find((name) => !tools.mutantNames().includes(name));
   if (unknown !== undefined) throw new UsageError(`unknown defect "${unknown}"; docs/simulation-mutants.md lists all`);

@@ -55,7 +55,7 @@ export async function playLab(boot: string, context: Context): Promise<void> {
   input?.close();
 }
 
-/** Steps until an event produces output. */
+/** Advances the simulation until an event produces output. */
 function next(lab: Lab): readonly string[] {
   for (let events = 0; events < quietEventsMax; events++) {
     const output = lab.step();

@@ -1,5 +1,5 @@
 // corral sim: runs one seed or scenario of the deterministic simulator. A seed gives the same run on every machine, so
-// any failure of a campaign can be replayed.
+// any failure found by random testing can be replayed.
 
 import { basename } from 'node:path';
 import {
@@ -104,7 +104,7 @@ async function playScenario(file: string, { html, defect }: SimOptions, context:
   const { transcript, trace, failure } = recording ?? sim.runScenario(text);
   const isCaught = violation?.test(failure ?? '') ?? false;
   context.stdout.write(isCaught ? transcript.replace(/^ {4}FAILED:/m, '    caught:') : transcript);
-  // The hash goes to stderr, so that the transcript is stable under small timing changes.
+  // Print the trace hash to stderr, so that stdout stays the same after small changes in simulated timing.
   context.stderr.write(`trace hash ${trace}\n`);
   if (recording !== undefined)
     await writeAtomically(
@@ -122,7 +122,7 @@ function linkedScenario(link: string): string | undefined {
   if (scenario === undefined && /^(https?|file):/.test(link))
     throw new UsageError('the link has no scenario; copy it from the explorer, and put it in quotes');
   if (scenario === undefined) return undefined;
-  // Links are untrusted, so the explorer's limits apply.
+  // A scenario from a URL is untrusted, so apply the same size limits as the simulator's web explorer.
   const writes = [...scenario.matchAll(/^ *puts +(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
   if (writes > labLimits.moments)
     throw new Error(`the link has ${writes} writes, but a run has at most ${labLimits.moments} events; use a file`);
@@ -159,6 +159,7 @@ async function simulate(
 }
 
 function parseSeed(text: string): number {
-  if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError('a seed is a whole number from 0 up');
+  if (!/^\d{1,15}$/.test(text))
+    throw new InvalidArgumentError('the seed must be a non-negative integer of at most 15 digits');
   return Number(text);
 }

@@ -59,7 +59,7 @@ function dumpLog(file: string, options: DumpOptions, { stdout }: Context): void 
   if (unknown > 0) throw new ProblemsFound(`${file}: ${unknown} transactions cannot be decoded`);
 }
 
-/** Undefined for a record with a valid checksum that cannot be decoded. */
+/** Formats a transaction log record. Undefined if it cannot be decoded despite a valid checksum. */
 function textOf(record: LogRecord, json: boolean): string | undefined {
   try {
     const decoded = readTxnPayload(record.bytes, record.start, record.payloadEnd);

@@ -51,7 +51,7 @@ export function registerPurge(program: Command, context: Context): void {
   examples(command, 'purge /var/lib/zookeeper --dry-run', 'purge /var/lib/zookeeper --keep 5 -y');
 }
 
-/** The snapshots of one server must not decide which logs of another are obsolete. */
+/** Rejects snapshot and log directories of different servers: purging would then delete logs that are still needed. */
 function checkSameServer(snapDir: string, logDir: string): void {
   if (!existsSync(snapDir) || !existsSync(logDir)) return;
   const [a, b] = [snapDir, logDir].map((dir) => statSync(dir, { bigint: true }));

@@ -13,7 +13,7 @@ export interface LinkOptions {
   readonly sessionTimeout: number;
   readonly readOnly: boolean;
   readonly tls: ClientOptions['tls'];
-  /** The saved context. Its credentials are never sent to other servers named in `connect`. */
+  /** The saved connection (`corral context`). Its credentials are never sent to other servers named in `connect`. */
   readonly saved?: Target | undefined;
 }
 

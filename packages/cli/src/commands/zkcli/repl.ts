@@ -37,7 +37,7 @@ export async function repl(shell: Shell, terminal: Terminal, context: Context): 
     shell.onInterruption = () => undefined;
     rl.close();
     const kept = history.filter((line) => !isSecret(line)).slice(0, historyMax);
-    // An unwritable home directory only loses the history.
+    // Ignore write errors: the shell works without a saved command history.
     if (kept.length > 0) await writeFile(file, `${kept.join('\n')}\n`, { mode: 0o600 }).catch(() => undefined);
   }
 }

@@ -70,7 +70,7 @@ async function readStart(argv: readonly string[], context: Context): Promise<Sta
     else if (option === '-r') readOnly = true;
     else if (option === '-waitforconnection') wait = true;
     else if (option === '-client-configuration') file = value(option) ?? '';
-    // zkCli ignores unknown options, but a misspelled security option would leave the connection unprotected.
+    // Apache's zkCli ignores unknown options. Reject misspelled security ones: the connection would be unprotected.
     else if (/conf|context|secure|ssl|tls|auth/i.test(option))
       throw new ShellError(`unknown option ${option.split('=')[0]}; use -client-configuration FILE or --context NAME`);
   }
