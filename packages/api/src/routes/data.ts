@@ -98,7 +98,7 @@ export const dataRoutes = {
   'POST /multi': {
     id: 'multi',
     summary: 'Several writes, all or none',
-    description: 'If an operation fails, the response is its problem, with its position in `index`.',
+    description: 'If an operation fails, the response describes its error, and `index` gives its position.',
     needs: 'write',
     body: z.strictObject({ ops: z.array(operation).min(1).max(250) }),
     response: z.object({

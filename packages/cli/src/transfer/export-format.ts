@@ -106,9 +106,7 @@ function parseNodes(rows: readonly unknown[]): CopiedNode[] {
 
 function checkedFormat(document: unknown): Record<string, unknown> {
   if (!isRecord(document) || document['corral'] === undefined)
-    throw new UsageError(
-      'this is not an export of corral: the field "corral" with the number of the format is missing',
-    );
+    throw new UsageError('this is not an export of corral: the field "corral" with the format version is missing');
   const { corral } = document;
   if (corral === String(formatVersion))
     throw new UsageError(`the export has format "${corral}": write the number without quotes`);

@@ -1,7 +1,7 @@
 // A Map for entries that come and go by the thousand. V8 links each discarded table of a Map to its successor. Once one
 // is in the old generation, all later ones are promoted too, with every value that they held. A copy ends that chain.
 
-/** The map is copied after this many deletions, long before they could fill V8's young generation. */
+/** `set` copies the Map once the deletions since the last copy exceed this number plus twice its size. */
 const copiedAfter = 256;
 
 /** `set` may replace the underlying Map, so an iterator created before it may miss later changes. */

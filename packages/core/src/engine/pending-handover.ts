@@ -29,7 +29,7 @@ export class PendingHandover {
   }
 
   /**
-   * Ends the wait for a leader handover. Returns the session owners if the new role is the announced one and began in
+   * Ends the wait for a leader handover. Returns the server of each session if the new leader is the announced one and began in
    * time.
    */
   take(leader: number, epoch: number, now: number): Owners | undefined {

@@ -93,7 +93,7 @@ export class State {
     return false;
   }
 
-  /** The configuration in /zookeeper/config. Undefined after a superuser has overwritten it, which changes the node's zxid. */
+  /** The configuration in /zookeeper/config. Undefined if it is invalid, or its version is not the node's mzxid. */
   get config(): EnsembleConfig | undefined {
     const node = this.tree.find(systemPaths.config);
     const data = node < 0 ? null : this.tree.data(node);

@@ -161,7 +161,7 @@ export class DurableHistory {
         const isCut = copy !== file && this.#read(copy).txns.length < this.#read(file).txns.length;
         logs.push({ zxid: log, file: isCut ? copy : file });
       }
-      // A snapshot that is being replaced by one of the same zxid survives either way.
+      // A snapshot being overwritten still counts: a power loss leaves the old or the new file, with the same zxid.
       if (snapshot !== undefined && !this.#disk.mayVanish(path)) snapshots.push(snapshot);
     }
     this.#snapshots = snapshots.sort((a, b) => a - b);

@@ -95,7 +95,7 @@ export async function replay(
 export const digestProblem = ({ digestMismatches }: RestoredState): string | undefined =>
   digestMismatches === 0 ? undefined : `after ${digestMismatches} of the transactions, the tree has a wrong digest`;
 
-/** Restores a chain in memory. Returns the problem, if there is one. */
+/** Verifies a snapshot and its log segments by restoring them in memory. Returns an error message if that fails. */
 export async function verify(reading: Reading, chain: Chain): Promise<string | undefined> {
   // A redundant (`spare`) log segment must end on a replayed transaction, or it came from a diverged ensemble.
   const unseen = new Set(chain.spare.map(({ to }) => positionText(to)));

@@ -2,10 +2,10 @@
 //
 //   zoo.cfg                        the settings that all pods share
 //   members                        a server.N line for each pod, in the order of their ordinals
-//   founders                       the lines with which an empty pod starts
-//   volumes                        a server.N line for each pod that may have a volume; a rollback leaves it alone
-//   super-password                 of the user `super`, as whom hooks and backups log in
-//   client-users, client-passwords lists with commas, if clients log in
+//   founders                       the server.N lines for a pod without data
+//   volumes                        a server.N line for each pod that may have a volume; helm rollback keeps it
+//   super-password                 the password of `super`, used by hooks and backups
+//   client-users, client-passwords comma-separated, if client authentication is on
 //   member-user, member-password   if members log in
 //   clients-tls/, members-tls/     tls.crt, tls.key and ca.crt, if there is TLS
 

@@ -21,7 +21,7 @@ import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 
-/** Send backlog, in bytes, above which a learner is dropped. */
+/** Send backlog, in bytes, above which a learner is dropped, unless it is still synchronizing. */
 const backlogMax = 64 << 20;
 
 type Handler = (leader: Leader, learner: LearnerProgress, packet: QuorumPacket) => void;

@@ -56,7 +56,7 @@ export class Learner implements Role {
   readonly #acceptance: Acceptance;
   readonly #state: LearnerState;
   readonly #succession: Succession;
-  /** True once a leader handover has begun: the timeout is no longer extended, and other learners may connect. */
+  /** True once a leader handover has begun: packets no longer reset the timeout, and this server may lead next. */
   isEnding = false;
   readonly #since: number;
 
