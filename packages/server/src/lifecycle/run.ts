@@ -1,5 +1,6 @@
 // `corral server`: loads the configuration, starts the server and handles signals.
 
+import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 import { formatHostPort } from '@corral/protocol';
 import { ConfigError, loadConfig } from '../config/load.ts';
@@ -36,6 +37,9 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
   const logger = makeLogger(loaded);
   await logger.open();
   const server = await start(loaded, logger, env);
+  // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
+  // in the old generation. That costs a tenth of the throughput and lengthens the pauses.
+  setFlagsFromString('--no-allocation-site-pretenuring');
   if (typeof server === 'number') return server;
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
