@@ -125,7 +125,7 @@ test('a snapshot that cannot be written stops nothing, and leaves nothing that l
   disk.snapshot(cut, as('snapshot'));
   disk.append(1, 1 as Zxid, records(1, 1), as('append'));
   bench.advance();
-  expect(log.sort()).toEqual(['the snapshot lacks its final checksum', 'append']);
+  expect(log.sort()).toEqual(['append', 'the snapshot lacks its final checksum']);
   expect(bench.names).toEqual(['log.1']);
 });
 

@@ -76,7 +76,7 @@ describe('writing a snapshot', () => {
 
   test('a missing final checksum is detected', async () => {
     const chunks = [new Uint8Array(100)];
-    await expect(write(dir, 1, { next: () => chunks.pop() ?? null })).rejects.toThrow('seal');
+    await expect(write(dir, 1, { next: () => chunks.pop() ?? null })).rejects.toThrow('final checksum');
     expect(fs.readdirSync(dir)).toEqual([]);
   });
 

@@ -159,7 +159,7 @@ describe('bad input', () => {
     ['GET', '/api/v1/events?topics=constructor', undefined, 400, 'expected some of'],
     ['GET', '/api/v1/events?topics=tree', undefined, 400, 'tree:/a/path'],
     ['GET', '/api/v1/nothing', undefined, 404, 'openapi.json'],
-    ['GET', '/api/v1/%zz', undefined, 400, 'address'],
+    ['GET', '/api/v1/%zz', undefined, 400, 'URL is malformed'],
     ['PATCH', node, '{}', 405, 'GET, POST, PUT, DELETE'],
     ['POST', node, undefined, 400, 'body'],
     ['POST', node, '{"data":', 400, 'not JSON'],
