@@ -1,7 +1,7 @@
 // Entry point of the protocol package: the codecs, constants and helpers that clients and servers share.
 
 export { JuteReader } from './jute/reader.ts';
-export { copyBytes } from './jute/bytes.ts';
+export { copyBytes, intAt } from './jute/bytes.ts';
 export { JuteWriter } from './jute/writer.ts';
 export { decodeText, encodeText, isAscii } from './jute/text.ts';
 export { bool, bytes, empty, int, long, longNumber, record, text, vector } from './jute/record.ts';

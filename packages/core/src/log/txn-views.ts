@@ -1,11 +1,10 @@
 // The data of a prepared transaction is a view on the request, whose memory the next read from the network overwrites.
 // Once the transaction is encoded, the view moves to the log record.
 
+import { intAt } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
 import type { SingleTxn, Txn } from './txn.ts';
 import { txnHeaderBytes } from './txn-codec.ts';
-
-const intAt = (b: Uint8Array, at: number): number => (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
 
 /** Points the data of `txn` at its encoded form, which begins at `bytes[start]`. */
 export function moveData(txn: Txn, bytes: Uint8Array, start: number): void {

@@ -6,7 +6,7 @@
 // - The thread holds a lease from the main thread. Clients take replies as proof that their session is alive, and only
 //   the main thread can keep it so.
 
-import { JuteReader, records } from '@corral/protocol';
+import { JuteReader, intAt, records } from '@corral/protocol';
 import type { Link } from '../contract/effects.ts';
 import { Backlogs } from './backlogs.ts';
 import { Outbox, cachedOpcodes, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
@@ -62,8 +62,6 @@ const reportsPerLease = 4;
 const chunkOutputMax = 1 << 20;
 /** Size of a read request without its path: xid, opcode, path length and watch flag. */
 const readBytesMin = 13;
-
-const intAt = (b: Uint8Array, at: number): number => (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
 
 export class ClientThread {
   readonly #parts: ClientThreadParts;

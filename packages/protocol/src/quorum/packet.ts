@@ -2,7 +2,7 @@
 // its end follows only from the lengths of its fields. A SNAP packet is followed by a raw snapshot.
 
 import { ProtocolError } from '../base/errors.ts';
-import { copyBytes } from '../jute/bytes.ts';
+import { copyBytes, intAt } from '../jute/bytes.ts';
 import { JuteReader } from '../jute/reader.ts';
 import type { Infer } from '../jute/record.ts';
 import type { JuteWriter } from '../jute/writer.ts';
@@ -288,8 +288,4 @@ export class PacketReader {
     const data = r.view();
     return { type, zxid, data, authinfo: r.vector(readId) };
   }
-}
-
-function intAt(b: Uint8Array, at: number): number {
-  return (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
 }

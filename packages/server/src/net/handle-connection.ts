@@ -1,4 +1,5 @@
-// A plaintext client connection on a raw TCP handle. It switches permanently to a `Socket` after a partial write.
+// A plaintext client connection on a raw TCP handle. It switches permanently to a `Socket` for a long reply, a partial
+// write or a four-letter word.
 
 import { JuteWriter } from '@corral/protocol';
 import type { Link } from '@corral/core';
