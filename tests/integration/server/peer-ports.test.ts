@@ -264,10 +264,7 @@ describe('members that do not agree', () => {
     await odd.stop('SIGTERM');
     odd.lines = leader.lines.with(leader.sid - 1, `server.9=127.0.0.1:${port}:${otherPort}`);
     await odd.launch();
-    await hasLogged(
-      odd,
-      /which is not a voter here: the server lines of the two may differ|is in no configuration here/,
-    );
+    await hasLogged(odd, /which is not a voter|a line server\.\d+ may be missing/);
     expect(await odd.mode()).toBeNull();
     await odd.stop('SIGKILL');
     await expectStillServing();
