@@ -14,11 +14,13 @@ const visit = z
       .array(z.string())
       .describe('Up to four client identities as `scheme:name`, excluding the `ip` scheme'),
     from: time,
-    to: time.nullable().describe('Null while the connection is open'),
+    to: time.nullable().describe('When the connection closed; null while it is open'),
     closedBy: z
       .enum(['client', 'end', 'election', 'server'])
       .nullable()
-      .describe('`client` includes a reset by the network; `end`: the session ended; `server`: a move or a limit'),
+      .describe(
+        'Why the connection closed. `client`: by the client or the network; `end`: the session ended; `election`: the server entered leader election; `server`: the session moved or exceeded a limit',
+      ),
     requests: count,
     heartbeats: count,
     lastHeardAt: time,
@@ -35,14 +37,16 @@ const outage = z
   .object({
     kind: z.enum(['stall', 'election']).describe('`stall`: the event loop stalled. `election`: there was no leader'),
     from: time,
-    to: time.nullable().describe('Null while the outage lasts'),
+    to: time.nullable().describe('When the outage ended; null while it lasts'),
   })
   .meta({ id: 'Outage' });
 export type Outage = z.output<typeof outage>;
 
 export const ending = z
   .enum(['closed', 'expired', 'operator', 'lost', 'unseen'])
-  .describe('`lost`: a local session ended with the role of its server. `unseen`: this server missed the transaction');
+  .describe(
+    'How the session ended. `lost`: a local session ended when its server changed role. `unseen`: this server missed the closeSession transaction',
+  );
 
 export const sessionEnd = z
   .object({
@@ -63,17 +67,19 @@ export const sessionSummary = z
     id: sessionId,
     timeoutMs: z.int(),
     local: z.boolean().describe('True for a local session, which no other server knows'),
-    startedAt: time.nullable().describe('Null if the session began before this server kept records'),
+    startedAt: time.nullable().describe('When the session began; null if that was before this server kept records'),
     end: sessionEnd.nullable(),
     connected: z.boolean().describe('True if the client is connected to this server now'),
     server: server.nullable().describe('The current or last server of the client, if known'),
     address: z
       .string()
       .nullable()
-      .describe('The address of its last connection to this server; null if there was none'),
+      .describe('The client address of the last connection to this server; null if the client never connected to it'),
     identities: z.array(z.string()),
     ephemerals: count.describe('The number of ephemeral nodes of the session: now, or when it ended'),
-    watches: count.nullable().describe('This field and the following ones are null unless `connected`'),
+    watches: count
+      .nullable()
+      .describe('The number of watches of the session. Like `inFlight` and `latencyMs`, null unless `connected`'),
     inFlight: count.nullable(),
     latencyMs: z.object({ avg: ms, max: ms }).nullable(),
   })
@@ -85,20 +91,20 @@ export const viewpoint = {
   server,
   role: z.string().describe('`standalone`, `leader`, `follower`, `observer`, `read-only` or `looking`'),
   now: time,
-  recordingSince: time.describe('The start of this server: records do not survive a restart'),
+  recordingSince: time.describe('When this server started: its session records do not survive a restart'),
 };
 
 export const sessionView = z
   .object({
     ...viewpoint,
     tickMs: ms,
-    session: sessionSummary.nullable().describe('Null if this server has no record of the session'),
+    session: sessionSummary.nullable().describe('The session; null if this server has no record of it'),
     visits: z.array(visit).describe('The last eight connections of the session to this server, oldest first'),
     visitCount: count,
     moves: z
       .array(z.object({ at: time, to: server }))
       .describe('The last eight moves of the session between servers that this server approved as leader'),
-    returnedAt: time.nullable().describe('When the client first tried to resume the session here after its end'),
+    returnedAt: time.nullable().describe('When the client first tried to resume the ended session on this server'),
     outages: z
       .array(outage)
       .describe('The 16 longest outages of this server: since the session began, or shortly before its end'),

@@ -50,7 +50,8 @@ function checkTexts(part: string, schema: z.ZodObject | undefined, texts: RawReq
   const values: Record<string, unknown> = {};
   for (const [name, text] of texts) {
     const field = fields.get(name);
-    if (field === undefined) throw bad(`${part}.${name}: unknown; expected ${[...fields.keys()].join(', ') || 'none'}`);
+    if (field === undefined)
+      throw bad(`${part}.${name}: unknown parameter; expected ${[...fields.keys()].join(', ') || 'none'}`);
     if (Object.hasOwn(values, name)) throw bad(`${part}.${name}: given twice`);
     values[name] = converted(field, text);
   }

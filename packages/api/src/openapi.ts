@@ -65,7 +65,7 @@ function operationOf(route: Route, components: Components): Json {
         description: 'Success',
         content: typeof response === 'string' ? { [response]: {} } : json(components.of(response)),
       },
-      431: { description: 'The address and the headers are longer than 16 KiB', content: json({ type: 'object' }) },
+      431: { description: 'The URL and the headers are longer than 16 KiB', content: json({ type: 'object' }) },
       '4XX': failure,
       '5XX': failure,
     },

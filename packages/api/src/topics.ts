@@ -19,7 +19,7 @@ const changes = z.object({
   path: z.string().describe('The path of the topic'),
   changes: z
     .array(z.object({ type: z.enum(['created', 'deleted', 'dataChanged', 'childrenChanged']), path: z.string(), zxid }))
-    .describe('In the order of their zxids. Of equal changes within one event, only the last is listed'),
+    .describe('The changes in zxid order. Of equal changes within one event, only the last is listed'),
 });
 
 export const topics = {

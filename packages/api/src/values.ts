@@ -38,7 +38,7 @@ export const stat = z
     version: z.int32(),
     cversion: z.int32(),
     aversion: z.int32(),
-    ephemeralOwner: sessionId.nullable().describe('Null unless the node is ephemeral'),
+    ephemeralOwner: sessionId.nullable().describe('The session that owns the node; null unless the node is ephemeral'),
     dataLength: count,
     numChildren: count,
   })
@@ -65,7 +65,10 @@ export type Encoding = z.output<typeof encoding>;
 
 /** The data of a node in an answer: text if it is UTF-8 without a zero byte, and base64 otherwise. */
 export const content = {
-  data: z.string().nullable().describe('Null if the node holds null, or if the data is masked'),
+  data: z
+    .string()
+    .nullable()
+    .describe('The data of the node; null if the node holds null, or if `console.mask` hides it'),
   encoding,
   masked: z.boolean().describe('True if `console.mask` hides the data'),
 };

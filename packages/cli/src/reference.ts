@@ -22,7 +22,7 @@ const exitCodeRows = [
   ['1', 'refused, or problems found'],
   ['2', 'invalid arguments, or a confirmation is missing'],
   ['3', 'no server was reachable, or the connection was lost'],
-  ['4', 'not allowed, or the identity was refused'],
+  ['4', 'permission denied, or authentication failed'],
   ['5', 'the node does not exist'],
   ['6', 'the node already exists, has another version, or has children'],
   ['124', '`--timeout` or `--wait` expired'],

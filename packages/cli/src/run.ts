@@ -126,7 +126,7 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
     .configureHelp({ showGlobalOptions: true })
     .addHelpText(
       'after',
-      '\nExit codes: 0 ok, 1 refused, 2 usage, 3 connection, 4 not allowed, 5 not found, 6 conflict, 124 timeout',
+      '\nExit codes: 0 ok, 1 refused, 2 usage, 3 connection, 4 permission denied, 5 not found, 6 conflict, 124 timeout',
     );
   globalOptions(program);
   program.hook('preAction', async (_, action) => {
@@ -173,7 +173,7 @@ function globalOptions(program: Command): void {
     .option('--context <name>', 'use a connection saved with `corral context add`')
     .option(
       '--auth <scheme:id>',
-      'identity of this connection: digest:user:password or sasl:user:password',
+      'identity of this connection: digest:user:password or sasl:user:password (repeatable)',
       collect,
       [],
     )

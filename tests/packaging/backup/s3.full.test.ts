@@ -74,7 +74,7 @@ test('a wrong key and a missing bucket are explained', async () => {
   const said = await run(await executable(), ['backup', 'list', place], { env, allowFailure: true });
   expect(said.includes('check the keys') && !said.includes('hunter2'), said).toBe(true);
   const missing = await backup('list', 's3://missing').catch(String);
-  expect(missing).toContain('there is no bucket missing');
+  expect(missing).toContain('there is no S3 bucket missing');
 });
 
 test('a web identity, temporary keys and a profile reach a bucket with Object Lock', async () => {

@@ -39,7 +39,9 @@ test('a release grows and shrinks while clients write', async () => {
   await step('an upgrade stops before it changes the ids, or shrinks to a pod that is down', async () => {
     await expect(release.apply({ minServerId: 2 })).rejects.toThrow('minServerId and clusterDomain cannot change');
     await release.stop([1]);
-    await expect(release.apply({ replicaCount: 2, scaling: { timeoutSeconds: 2 } })).rejects.toThrow('gave up');
+    await expect(release.apply({ replicaCount: 2, scaling: { timeoutSeconds: 2 } })).rejects.toThrow(
+      'scaling the ensemble timed out',
+    );
     await release.start([1]);
     await release.verify(3);
   });

@@ -26,5 +26,5 @@ test('a scenario names a defect and expects its violation', async () => {
   writeFileSync(file, `${text}defect A13; expect violation 18\n`);
   expect(await sim('--scenario', file)).toContain('caught: invariant 18');
   writeFileSync(file, `${text}expect violation\n`);
-  await expect(sim('--scenario', file)).rejects.toThrow('no rule was broken');
+  await expect(sim('--scenario', file)).rejects.toThrow('all invariants held');
 });

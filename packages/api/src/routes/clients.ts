@@ -17,13 +17,20 @@ export const clientRoutes = {
     query: z.strictObject({
       by: z.enum(['path', 'session']).default('path'),
       path: path.optional().describe('Only watches on this node and below it'),
-      exact: z.boolean().default(false).describe('With `path`: only on that node'),
+      exact: z
+        .boolean()
+        .default(false)
+        .describe('With `path`: count only watches on that node, not on its descendants'),
       session: sessionId.optional(),
       kind: watchKind.optional(),
       ...paging,
     }),
     response: list(
-      z.object({ key: z.string().describe('The path or the session'), count, kinds: z.record(watchKind, count) }),
+      z.object({
+        key: z.string().describe('The watched path or the session id, depending on the grouping'),
+        count,
+        kinds: z.record(watchKind, count),
+      }),
     ).extend({
       watches: count.describe('The number of watches that match the filter'),
       hidden: count.describe('Watches on paths that the caller may not see, whatever the filter'),
@@ -53,7 +60,7 @@ export const clientRoutes = {
   'GET /access/open-nodes': {
     id: 'listOpenNodes',
     summary: 'The nodes whose ACL lets everyone change something',
-    description: 'A node is not listed if its parent is, with the same permissions: it counts in `below`.',
+    description: 'A node with the same open permissions as its listed parent is not listed, but counted in `below`.',
     needs: 'read',
     query: z.strictObject(paging),
     response: list(z.object({ path: z.string(), perms: z.string(), below: count })).extend({
@@ -73,7 +80,7 @@ export const clientRoutes = {
         users: z.array(z.string()),
         address: z.string().optional(),
         session: sessionId.optional(),
-        path: z.string().nullable().optional().describe('Null if the caller may not see it'),
+        path: z.string().nullable().optional().describe('The path of the node; null if the caller may not see it'),
         result: z.string().describe('`success`, `invoked`, or the name of an error'),
       }),
     ).extend({ enabled: z.boolean().describe('The setting `audit.enable`') }),

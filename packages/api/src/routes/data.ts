@@ -15,8 +15,8 @@ const newNode = {
     .enum(['persistent', 'persistentSequential', 'container', 'ttl', 'sequentialTtl'])
     .default('persistent')
     .describe('No mode is ephemeral, because an HTTP caller does not own a session'),
-  ttlMs: ttlMs.optional().describe('For the modes `ttl` and `sequentialTtl`'),
-  acl: acl.optional().describe('Default: everyone may do everything'),
+  ttlMs: ttlMs.optional().describe('The time to live, for the modes `ttl` and `sequentialTtl`'),
+  acl: acl.optional().describe('The ACL of the new node. Default: world:anyone with all permissions'),
 };
 
 /** A loosely checked path, since a sequential node's name may be empty. The server does the full validation. */
@@ -97,7 +97,7 @@ export const dataRoutes = {
   },
   'POST /multi': {
     id: 'multi',
-    summary: 'Several writes, all or none',
+    summary: 'Run several writes as one atomic transaction (multi)',
     description: 'If an operation fails, the response describes its error, and `index` gives its position.',
     needs: 'write',
     body: z.strictObject({ ops: z.array(operation).min(1).max(250) }),

@@ -8,7 +8,7 @@ const serverId = z.int().min(0);
 
 const member = z
   .object({
-    id: serverId.nullable().describe('Null for a standalone server'),
+    id: serverId.nullable().describe('The server id; null for a standalone server'),
     address: z.string().describe('The client address'),
     line: z.string().nullable().describe('The `server.N` value of the member in the configuration'),
     type: z.enum(['participant', 'observer']).nullable(),
@@ -115,7 +115,10 @@ const change = z.strictObject({
     .array(z.string().max(1024))
     .max(32)
     .default([])
-    .meta({ description: 'Servers that join or change', examples: [['server.4=zk4:2888:3888:participant;2181']] }),
+    .meta({
+      description: 'The `server.N` lines of the servers to add or change',
+      examples: [['server.4=zk4:2888:3888:participant;2181']],
+    }),
   leaving: z.array(serverId).max(32).default([]),
 });
 
@@ -126,7 +129,7 @@ const preview = z
     version: zxid.describe('The version of the configuration that the preview is based on'),
     before: side,
     after: side,
-    steps: z.array(z.string()).describe('Empty if nothing changes'),
+    steps: z.array(z.string()).describe('The membership changes in words; empty if nothing changes'),
     warnings: z.array(z.string()),
     lowersTolerance: z.boolean(),
   })
@@ -152,7 +155,10 @@ export const ensembleRoutes = {
     summary: 'Recent load and latency of this server',
     needs: 'read',
     query: z.strictObject({
-      range: z.enum(['15m', '24h']).default('15m').describe('15 minutes by the second, or 24 hours by the minute'),
+      range: z
+        .enum(['15m', '24h'])
+        .default('15m')
+        .describe('The period: 15 minutes with a sample per second, or 24 hours with a sample per minute'),
     }),
     response: samples,
   },
@@ -166,7 +172,7 @@ export const ensembleRoutes = {
   },
   'POST /reconfig': {
     id: 'reconfig',
-    summary: 'Change the members',
+    summary: 'Reconfigure the ensemble: add, change or remove members',
     description: 'The caller also needs write permission on /zookeeper/config.',
     needs: 'administer',
     body: change.extend({

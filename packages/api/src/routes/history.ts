@@ -19,11 +19,11 @@ const txnKind = z.enum([
 const change = z
   .object({
     op: z.enum(['create', 'setData', 'setAcl', 'delete', 'check']),
-    path: z.string().nullable().describe('Null if the caller may not see it. Cut after 1024 characters'),
+    path: z.string().nullable().describe('The node path, cut after 1024 characters; null if the caller may not see it'),
     value: z
       .object({
         ...content,
-        bytes: count.describe('The full length; `data` holds the first 1024 bytes'),
+        bytes: count.describe('The full length of the written data; `data` holds the first 1024 bytes'),
         version: z.int(),
       })
       .optional()
@@ -36,7 +36,7 @@ const txn = z
   .object({
     zxid,
     time,
-    session: sessionId.describe('0x0 for a transaction initiated by the server'),
+    session: sessionId.describe('The session that made the write; 0x0 for a transaction initiated by the server'),
     kind: txnKind,
     error: z.string().optional().describe('The name of the error, if the write failed'),
     changes: z.array(change).describe('Up to 20 node changes; with a filter by path, only those that match'),
@@ -48,7 +48,7 @@ export type Txn = z.output<typeof txn>;
 /** The event of the topic `txn`. */
 export const txnBatch = z.object({
   path: z.string().describe('The path of the topic'),
-  txns: z.array(txn).describe('Oldest first'),
+  txns: z.array(txn).describe('The committed transactions, oldest first'),
   skipped: z
     .object({ after: zxid, before: zxid })
     .optional()
@@ -60,7 +60,7 @@ const afterMs = z.number().optional().describe('Milliseconds since the proposal'
 const decision = z
   .object({
     zxid,
-    seenBy: z.int().describe('The id of this server. Only the leader of that epoch has all ACKs'),
+    seenBy: z.int().describe('The id of this server. Only the leader of the epoch of the transaction has all ACKs'),
     proposed: z.object({ by: z.int(), at: time }).optional(),
     accepted: z.array(z.object({ by: z.int(), at: time, afterMs })),
     decided: z.object({ at: time, afterMs }).optional(),

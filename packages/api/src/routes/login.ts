@@ -13,9 +13,11 @@ const can = z.object({
 
 const me = z
   .object({
-    identities: z.array(identity).describe('As `whoAmI` shows them: a digest identity without its hash'),
+    identities: z
+      .array(identity)
+      .describe('The identities of the caller, as `whoAmI` shows them: a digest identity without its hash'),
     loggedIn: z.boolean(),
-    can: can.describe('All false if the caller has to log in first'),
+    can: can.describe('What the caller may do; all false if the caller has to log in first'),
     csrfToken: z
       .string()
       .nullable()
@@ -23,7 +25,7 @@ const me = z
         'The login cookie is valid only with this token: send it as `X-CSRF-Token`, or as `csrfToken` in the query',
       ),
     server: z.object({
-      id: z.int().nullable().describe('Null for a standalone server'),
+      id: z.int().nullable().describe('The server id; null for a standalone server'),
       version: z.string().describe("Corral's version"),
     }),
   })

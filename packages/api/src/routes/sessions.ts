@@ -18,7 +18,7 @@ const autopsy = z.object({
   verdict,
   end: sessionEnd
     .nullable()
-    .describe('The most complete record of the end, preferably from the server that ended the session'),
+    .describe('The most complete record of how the session ended, preferably from the server that ended the session'),
   views: z
     .array(sessionView)
     .describe('The views of all members that responded, sorted by id and adjusted to the clock of this server'),

@@ -8,7 +8,9 @@ import { content, count, cursor, limit, next, nodeKind, path, sessionId, stat, t
 const child = z
   .object({
     name: z.string(),
-    stat: stat.optional().describe('Absent unless it was asked for and the caller may read the child'),
+    stat: stat
+      .optional()
+      .describe('The Stat of the child; absent unless it was requested and the caller may read the child'),
     kind: nodeKind.optional(),
     content: z.object({ ...content, truncated: z.boolean() }).optional(),
   })
@@ -18,7 +20,7 @@ export type Child = z.output<typeof child>;
 const match = z
   .object({
     path: z.string(),
-    stat: stat.optional().describe('Absent if the caller may see the name but may not read the node'),
+    stat: stat.optional().describe('The Stat of the node; absent if the caller may see its name but may not read it'),
     excerpt: z.string().optional().describe('With `contains`: the text around the first occurrence'),
   })
   .meta({ id: 'Match' });
@@ -64,7 +66,11 @@ export const treeRoutes = {
     response: z.object({
       path: z.string(),
       stat,
-      children: z.array(child).describe('May be fewer than `limit` before the end, if the entries are large'),
+      children: z
+        .array(child)
+        .describe(
+          'The children on this page; may be fewer than `limit` before the last page, if the entries are large',
+        ),
       offset: count.describe('The position of the first child of this page'),
       total: count.describe('The number of children that pass the filter'),
       next,
@@ -83,7 +89,7 @@ export const treeRoutes = {
       glob: pattern
         .optional()
         .describe(
-          'For the whole path, or for the name if it has no slash: `*` and `?` within a name, `**` across names',
+          'A glob for the whole path, or for the node name if the glob has no slash: `*` and `?` within a name, `**` across names',
         ),
       regex: pattern.optional().describe('A regular expression in RE2 syntax that occurs in the path'),
       contains: pattern.optional().describe('A text that occurs in the data'),

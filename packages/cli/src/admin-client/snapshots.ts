@@ -150,7 +150,7 @@ function refusal(at: string, status: number, error: string | null | undefined): 
   const advice = isDenied
     ? '; give an identity with all permissions on / with --auth'
     : error?.startsWith('Rate limit') === true
-      ? '; the server allows one in five minutes (admin.rateLimiterIntervalInMS)'
+      ? '; the server allows one such request in five minutes (admin.rateLimiterIntervalInMS)'
       : '';
   return new Refused(isDenied ? 'NoAuth' : 'Refused', `${at} refuses: ${error ?? `status ${status}`}${advice}`);
 }

@@ -92,7 +92,9 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
   if (passwordEnv !== undefined) {
     const found = context.env[passwordEnv];
     if (found === undefined)
-      throw new UsageError(`the password of ${user} is expected in ${passwordEnv}, which is not set`);
+      throw new UsageError(
+        `the password of ${user} is expected in the environment variable ${passwordEnv}, which is not set`,
+      );
     return found;
   }
   if (passwordCommand === undefined) throw new UsageError(`the saved context names the user ${user} but no password`);

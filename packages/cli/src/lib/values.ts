@@ -16,7 +16,7 @@ export function parseDuration(text: string): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(text);
   const ms = match === null ? 0 : Math.ceil(Number(match[1]) * unitMs[match[2] ?? 'ms']);
   if (ms > 0 && ms <= durationMsMax) return ms;
-  throw new UsageError(`"${text}" is not a time such as 500ms, 5s or 2m`);
+  throw new UsageError(`"${text}" is not a duration such as 500ms, 5s or 2m`);
 }
 
 export function parseVersion(text: string): number | 'any' {
@@ -78,6 +78,6 @@ export function passwordIn({ env }: Context, variable: string): string {
 /** Parses a session id in hex, with or without 0x. */
 export function parseSession(text: string): string {
   const [, digits] = /^(?:0x)?([0-9a-f]{1,16})$/i.exec(text) ?? [];
-  if (digits === undefined) throw new UsageError(`"${text}" is not a session such as 0x100000a2b3c0001`);
+  if (digits === undefined) throw new UsageError(`"${text}" is not a session id such as 0x100000a2b3c0001`);
   return hex(BigInt(`0x${digits}`));
 }

@@ -38,7 +38,7 @@ function bitsOf(text: string): number {
   let bits = 0;
   for (const letter of text) {
     const bit = permOfLetter.get(letter);
-    if (bit === undefined) throw new UsageError(`"${letter}" is not a permission: they are c, d, r, w and a`);
+    if (bit === undefined) throw new UsageError(`"${letter}" is not a permission: expected c, d, r, w and a`);
     bits |= bit;
   }
   return bits;
@@ -46,6 +46,6 @@ function bitsOf(text: string): number {
 
 export function digestId(text: string, algorithm = 'sha1'): string {
   const cut = text.indexOf(':');
-  if (cut <= 0) throw new UsageError('give user:password');
+  if (cut <= 0) throw new UsageError('expected digest credentials in the form user:password');
   return `${text.slice(0, cut)}:${createHash(algorithm).update(text).digest('base64')}`;
 }

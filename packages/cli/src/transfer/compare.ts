@@ -54,7 +54,8 @@ export function refuseEphemerals(differences: readonly Difference[], top: string
   for (const path of ephemerals) {
     const isInTheWay =
       places.get(path) === 'missing' || places.get(path.slice(0, path.lastIndexOf('/')) || '/') === 'extra';
-    if (isInTheWay) throw new UsageError(`${path} is in the way: it is ephemeral, and belongs to another session`);
+    if (isInTheWay)
+      throw new UsageError(`cannot create ${path} or delete its parent: it is an ephemeral node of another session`);
   }
 }
 

@@ -58,7 +58,10 @@ export async function dryRun(task: Task, wanted: readonly Write[], context: Cont
     await plan(task, wanted, context);
   } catch (error) {
     if (!hasCode(error, 'NoAuth') || !(await isReadOnly(task, await withParents(task, wanted)))) throw error;
-    warn(context, 'this identity may make none of these changes (NoAuth), so the server has not checked them');
+    warn(
+      context,
+      'the dry run could not validate the changes on the server: this identity lacks the permission for all of them (NoAuth)',
+    );
   }
 }
 

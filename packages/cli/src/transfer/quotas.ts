@@ -87,7 +87,7 @@ async function sumQuota({ client, call }: Task, top: string, writes: readonly Wr
       peak = Math.max(peak, sum);
       if (added(one) !== 0 && sum > limit) write ??= one;
     }
-    const problem = `${JSON.stringify(top)} has a hard quota of ${limit} ${unit}, and the writes need ${peak} before any delete`;
+    const problem = `${JSON.stringify(top)} has a hard quota of ${limit} ${unit}, and the writes need ${peak}, because nodes are deleted last`;
     if (write !== undefined) return { top, excess: { write, problem } };
   }
   return { top };

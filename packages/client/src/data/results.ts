@@ -177,6 +177,6 @@ export const toNames = (names: readonly (string | null)[] | null): string[] =>
   (names ?? []).map((name) => present(name, 'a name'));
 
 export function present<T>(value: T | null, what: string): T {
-  if (value === null) throw new ProtocolError(`the reply lacks ${what}`);
+  if (value === null) throw new ProtocolError(`the server's reply lacks ${what}`);
   return value;
 }

@@ -43,5 +43,5 @@ it.each(['slow', 'slow,slow2,good'])('a round ends although a lookup hangs: %s',
   const { client, clock } = start(ensemble, hosts, { attemptTimeout: 1000, retry: () => null });
   const error = rejection(client.connect());
   await clock.advance(2000);
-  expect((await error).message).toContain('slow:2181: the name did not resolve within 1000 ms');
+  expect((await error).message).toContain('slow:2181: the host name did not resolve within 1000 ms');
 });

@@ -102,7 +102,7 @@ export class HostRound {
   async #resolve(visit: Lookup): Promise<void> {
     try {
       const found = await this.#transport.resolve(visit.endpoint.host);
-      visit.result = found.length > 0 ? found : new Error(`${formatEndpoint(visit.endpoint)} has no address`);
+      visit.result = found.length > 0 ? found : new Error(`${formatEndpoint(visit.endpoint)} resolves to no address`);
     } catch (thrown) {
       visit.result = thrown instanceof Error ? thrown : new Error(String(thrown));
     }
@@ -112,7 +112,7 @@ export class HostRound {
   /** Fails the lookups that have exceeded the attempt timeout. Returns whether there were any. */
   #expire(): boolean {
     const late = this.#hosts.filter(({ since }) => this.#clock.now() - since >= this.#timeoutMs);
-    for (const visit of late) visit.result = new Error(`the name did not resolve within ${this.#timeoutMs} ms`);
+    for (const visit of late) visit.result = new Error(`the host name did not resolve within ${this.#timeoutMs} ms`);
     return late.length > 0;
   }
 
@@ -136,7 +136,7 @@ export class HostRound {
     try {
       const found = await look();
       if (found.length > 0) return found;
-      throw new Error(`${where} has no address`);
+      throw new Error(`${where} resolves to no address`);
     } catch (thrown) {
       const cause = thrown instanceof Error ? thrown : new Error(String(thrown));
       this.#failures.set(where, cause);
@@ -172,7 +172,7 @@ export class HostRound {
     const causes = new Map(this.#failures);
     for (const { endpoint, result } of this.#hosts)
       if (result === undefined && !causes.has(formatEndpoint(endpoint)))
-        causes.set(formatEndpoint(endpoint), new Error('the name has not resolved yet'));
+        causes.set(formatEndpoint(endpoint), new Error('the host name has not resolved yet'));
     if (this.#tried !== null) causes.set(formatEndpoint(this.#tried), new Error('no answer yet'));
     return [...causes].map(([endpoint, cause]) => ({ endpoint, cause }));
   }

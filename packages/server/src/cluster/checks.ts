@@ -81,7 +81,7 @@ function members({ status }: ServerFacts): Finding[] {
 function agreement({ status }: ServerFacts): Finding[] {
   if (status.members.every(({ lag }) => lag === null)) return [];
   const behind = status.members.filter(({ lag }) => lag !== null && lag > limits.lag);
-  if (behind.length === 0) return [{ level: 'ok', text: 'no server is far behind the newest', kind: 'inStep' }];
+  if (behind.length === 0) return [{ level: 'ok', text: 'no server lags far behind the highest zxid', kind: 'inStep' }];
   return behind.map(({ address, lag }) => ({
     level: 'warning',
     text: `${address} is ${lag} transactions behind`,
@@ -117,7 +117,7 @@ function latency({ status }: ServerFacts): Finding[] {
 
 function clock({ clockAheadMs }: ServerFacts): Finding[] {
   if (clockAheadMs === null || Math.abs(clockAheadMs) < limits.clockMs) return [];
-  const text = `the clock here is ${Math.abs(clockAheadMs) / 1000} s ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the leader’s`;
+  const text = `the clock of this machine is ${Math.abs(clockAheadMs) / 1000} s ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the leader’s`;
   return [{ level: 'warning', text, advice: 'node ages shown here are off by that much: synchronize the clocks' }];
 }
 

@@ -73,7 +73,7 @@ describe('a wrong value', () => {
       '/srv/none.cfg: there is no such file; pass an existing file, or none to use the defaults',
     ]);
     expect(problemsOf(() => load(['a.cfg', 'b.cfg'], { '/srv/a.cfg': minimal }))).toEqual([
-      'b.cfg: expected one configuration file, a.cfg came first',
+      'b.cfg: expected one configuration file, but a.cfg was already given',
     ]);
     expect(problemsOf(() => load(['--data-dir']))).toEqual(['--data-dir: expected a value']);
     expect(problemsOf(() => loadFile('a=\\u12'))).toEqual([

@@ -184,7 +184,8 @@ function parseArguments(argv: readonly string[], problems: string[]): Arguments 
   const entries: RawEntry[] = [];
   let configFile: string | undefined;
   const takeFile = (file: string): void => {
-    if (configFile !== undefined) problems.push(`${file}: expected one configuration file, ${configFile} came first`);
+    if (configFile !== undefined)
+      problems.push(`${file}: expected one configuration file, but ${configFile} was already given`);
     else configFile = file;
   };
   for (let at = 0; at < argv.length; at++) {

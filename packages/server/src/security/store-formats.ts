@@ -112,7 +112,7 @@ function jksKey(info: Buffer, password: string): KeyObject {
     if (at % sha1Bytes === 0) pad = hash(pad);
     key[at] ^= pad[at % sha1Bytes];
   }
-  if (!hash(key).equals(data.subarray(-sha1Bytes))) throw new PasswordError('the key cannot be decrypted');
+  if (!hash(key).equals(data.subarray(-sha1Bytes))) throw new PasswordError('the private key cannot be decrypted');
   return pkcs8Key(key);
 }
 

@@ -107,7 +107,7 @@ export async function readState(snapshot: AsyncIterable<Uint8Array>, options: Re
   const reader = new SnapshotReader(state);
   for await (const chunk of snapshot) reader.push(chunk);
   const { lastZxid, digest } = reader.finish();
-  if (state.tree.count === 0) throw new ProtocolError('the snapshot holds no tree');
+  if (state.tree.count === 0) throw new ProtocolError('the snapshot contains no znodes, not even the root');
   state.snapshotDone({ zxid: lastZxid ?? digest?.zxid ?? zxidZero, ...(digest === undefined ? {} : { digest }) });
   state.finish();
   return state;

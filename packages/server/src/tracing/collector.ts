@@ -73,7 +73,7 @@ export class Collector {
   add(spans: readonly Span[]): void {
     if (this.#queue.length + spans.length <= this.#limits.queuedSpans) return void this.#queue.push(...spans);
     this.#parts.dropped.add(spans.length);
-    this.#warn('the export queue is full');
+    this.#warn('the span export queue is full');
   }
 
   /** Flushes the queue until the stop timeout. Never rejects. */
@@ -136,7 +136,10 @@ export class Collector {
     const headers = { ...this.#parts.headers, 'content-type': 'application/x-protobuf' };
     return new Promise((resolve, reject) => {
       const request = (this.#request = begin(url, { method: 'POST', headers, lookup: systemNames(process).lookup }));
-      const deadline = setTimeout(() => request.destroy(new Error('the request timed out')), this.#limits.request);
+      const deadline = setTimeout(
+        () => request.destroy(new Error('the request to the collector timed out')),
+        this.#limits.request,
+      );
       request.on('close', () => {
         clearTimeout(deadline);
         reject(new Error('the collector closed the connection')); // no effect after a response

@@ -45,7 +45,7 @@ export class Scans {
   run<T>(work: (pace: Pace) => Steps<T>, signal?: AbortSignal): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#scans.length >= scanLimits.waitingMax)
-        throw new ProblemError('TooManyRequests', 'too many lists and searches are in progress; try again');
+        throw new ProblemError('TooManyRequests', 'too many node listings and searches are in progress; try again');
       let steps: Steps<T> | undefined;
       const scan = (): boolean => {
         try {

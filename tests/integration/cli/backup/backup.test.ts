@@ -186,7 +186,7 @@ describe('a second history in the same location', () => {
     await scene.ship();
     await change(scene, copy);
     await scene.set('new');
-    expect((await scene.ship()).err).toMatch(/[0-9a-f]{8} begins/);
+    expect((await scene.ship()).err).toMatch(/starting (backup )?history [0-9a-f]{8}/);
     await scene.newChain('--keep', '1ms');
     await scene.backup('prune', '--keep', '1ms');
     const [old, young, ...more] = await scene.rows();
@@ -227,7 +227,9 @@ describe("a leader's clock that goes back", () => {
     const time = await moment();
     await scene.set('bad');
     await scene.ship();
-    expect(await scene.restore('--time', time)).toMatchObject(failing(1, `came twice, first after ${zxid}`));
+    expect(await scene.restore('--time', time)).toMatchObject(
+      failing(1, `occurs twice in the log, first after zxid ${zxid}`),
+    );
   });
 
   it('along with its data starts exactly one new history', async () => {
@@ -275,7 +277,7 @@ describe('retention', () => {
     await scene.set('a');
     await scene.newChain();
     writeFileSync((await scene.objects('snapshot'))[1], 'rot');
-    expect(await scene.backup('prune', '--keep', '1ms')).toMatchObject(failing(1, 'no older chain was removed'));
+    expect(await scene.backup('prune', '--keep', '1ms')).toMatchObject(failing(1, 'no older backup was removed'));
     expect(await scene.rows()).toHaveLength(2);
   });
 

@@ -47,9 +47,9 @@ describe('a segment', () => {
   it.each<[string, (file: string) => void, string]>([
     ['is missing', (file) => rmSync(file), 'lacks the segment after'],
     ['is cut short', (file) => truncateSync(file, 30), 'does not have the hash'],
-    ['is huge', (file) => truncateSync(file, objectBytesMax + 1), 'too large'],
-    ['unpacks to too much', (file) => forge(file, bomb()), 'too large'],
-    ['is no log', (file) => forge(file, gzipSync('something else altogether')), 'the log is damaged'],
+    ['is huge', (file) => truncateSync(file, objectBytesMax + 1), `exceeds ${objectBytesMax} bytes`],
+    ['unpacks to too much', (file) => forge(file, bomb()), `exceeds ${objectBytesMax} bytes`],
+    ['is no log', (file) => forge(file, gzipSync('something else altogether')), 'the transaction log is damaged'],
     ['is an empty log', (file) => forge(file, gzipSync(logFileHeader())), 'does not match the segment name'],
     ['lacks a transaction', (file) => forge(file, gzipSync(withoutFirst(unpacked(file)))), 'are missing'],
   ])('that %s is found, restores nothing wrong, and is shipped again', async (_, damage, problem) => {
@@ -78,7 +78,7 @@ describe('a segment', () => {
       file,
       gzipSync(Buffer.concat([logFileHeader(), forged.bytes.subarray(0, forged.length), log.subarray(record.end)])),
     );
-    expect((await scene.backup('verify')).out).toContain('wrong digest');
+    expect((await scene.backup('verify')).out).toContain('does not match the logged digest');
     expect(await scene.restore()).toMatchObject(failing(1, '--ignore-digests'));
     expect((await scene.restore('--ignore-digests')).code).toBe(0);
   });
@@ -115,7 +115,7 @@ describe('a manifest', () => {
   const changed = (fields: object) => (file: string) =>
     forge(file, Buffer.from(JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), ...fields })));
   it.each<[string, (file: string) => void, string]>([
-    ['is gone', (file) => renameSync(file, `${file}.away`), 'has lost its manifest'],
+    ['is gone', (file) => renameSync(file, `${file}.away`), 'the manifest of backup'],
     ['is no JSON', (file) => forge(file, Buffer.from('{')), 'unknown format'],
     ['is of a later release', changed({ format: 2 }), 'a later release'],
     ['points out of its directory', changed({ parts: ['../../../etc/passwd'] }), 'is not a manifest'],
@@ -154,7 +154,7 @@ describe('a server', () => {
 
   it.each<[string, string, Parameters<typeof liar>[2], string]>([
     ['cuts its snapshot short', 'snapshot', (one) => (one.body = one.body.subarray(0, 200)), 'is damaged'],
-    ['names its snapshot wrongly', 'snapshot', (one) => (one.headers['last_zxid'] = '0x2'), 'is not the tree'],
+    ['names its snapshot wrongly', 'snapshot', (one) => (one.headers['last_zxid'] = '0x2'), 'does not match its log'],
     ['falls silent', 'snapshot', (one, to) => to.writeHead(200, one.headers).write('ZKSN'), 'no answer within'],
     ['sends a damaged log', 'after', (one) => (one.body[40] ^= 1), 'is damaged'],
     ['leaves a transaction out', 'after', (one) => (one.body = withoutSecond(one)), 'not in order'],

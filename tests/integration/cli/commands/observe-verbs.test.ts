@@ -72,7 +72,7 @@ describe('corral doctor', () => {
       'warning: servers run different versions: 3.9.5, 3.8.0',
       'warning: zk1:2181 has an average latency of 50 ms',
       'warning: zk2:2181 has an average latency of 50 ms',
-      'warning: the clock here is 2.4 s ahead of the leader’s',
+      'warning: the clock of this machine is 2.4 s ahead of the leader’s',
       'warning: a write takes 400 ms',
       'warning: /c has 20000 children',
       'warning: /h holds 600 kB',

@@ -75,10 +75,10 @@ it('renewal keeps hosts and lifetime, and keys are readable only by their owner'
 });
 
 it.each([
-  ['init', 'has an authority already'],
+  ['init', 'already contains a certificate authority'],
   ['issue zk', 'exists already'],
-  ['issue ca', 'is not ca, crl or issued'],
-  ['issue ../up', 'a name has up to 64'],
+  ['issue ca', 'ca, crl and issued are reserved'],
+  ['issue ../up', 'use up to 64'],
   ['issue a --hosts zk:2181', 'leave ports out'],
   ['issue a --days 0', 'expected a number from 1'],
   ['revoke nobody -y', 'no certificate to nobody'],

@@ -147,7 +147,7 @@ describe('scaling', () => {
   it('stops an upgrade that takes pods away from an ensemble that it cannot reach', async () => {
     expect(await scale('--down-only', ...lines(1))).toMatchObject({
       code: 124,
-      err: expect.stringContaining('gave up'),
+      err: expect.stringContaining('scaling the ensemble timed out'),
     });
   });
 

@@ -47,7 +47,7 @@ describe('the steps', () => {
     expect(obstacles(facts, there)).toEqual([]);
     expect([1, 2, 3].map((id) => outOfTurn(id, facts, there))).toEqual([
       ['server 1 runs Corral already'],
-      ['server 3 comes before server 2'],
+      ['server 3 must be migrated before server 2'],
       [],
     ]);
   });
@@ -131,7 +131,7 @@ it.each([
   ['plan', 1, 'a single server'],
   ['check -s 127.0.0.1:1', 3, 'no member answers'],
   ['check zk1', 2, 'not the id'],
-  ['check --wait soon', 2, 'not a time'],
+  ['check --wait soon', 2, 'not a duration'],
   ['status --expire-sessions', 2, 'needs --back'],
 ])('corral migrate %s ends with %i', async (line, code, text) => {
   expect(await corral(['migrate', ...line.split(' ')])).toMatchObject({

@@ -123,7 +123,9 @@ describe('corral init --from', () => {
     put('java.env', `touch ${at('ran')}\nJVMFLAGS="$(touch ${at('ran')})"\n`);
     const { code, err } = await init();
     expect(code).toBe(1);
-    expect(err).toMatch(/java\.env:1 is more than an assignment[^]*JVMFLAGS depends on a command[^]*--jvm-flags/);
+    expect(err).toMatch(
+      /java\.env:1 is not a plain variable assignment[^]*JVMFLAGS depends on a command[^]*--jvm-flags/,
+    );
     expect([at('ran'), at('out')].filter(existsSync)).toEqual([]);
     expect((await init('--jvm-flags', '-Dzookeeper.snapCount=500')).out).toContain('snapCount=500');
   });

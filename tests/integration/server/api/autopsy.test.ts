@@ -92,8 +92,8 @@ it('sends no token over plaintext, and accepts only a valid view from the expect
   const asking = await (await apiMembers())(1, { 'console.token': token, 'console.members': `2=${url}` });
   const view = await asking.http.call('GET /sessions/{id}/view', { params: { id: '0x1' } });
   const answers: [RequestListener, RegExp][] = [
-    [(_, response) => response.end('<secret'), /^the response is not a session view$/],
-    [(_, response) => response.end(JSON.stringify(view)), /server 1 answers there/],
+    [(_, response) => response.end('<secret'), /^the response is not a valid session record$/],
+    [(_, response) => response.end(JSON.stringify(view)), /server 1 answers at the address/],
     [(_, response) => response.writeHead(302, { location: url }).end(), /status 302/],
     [(_, response) => response.write(' '.repeat(64 * 1024 + 1)), /response exceeds 65536 bytes/],
     [(_, response) => response.write('{', () => response.destroy()), /connection reset/],

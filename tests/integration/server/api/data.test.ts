@@ -148,7 +148,7 @@ describe('bad input', () => {
     ['GET', '/api/v1/node?path=/%00', undefined, 400, 'U+0000'],
     ['GET', '/api/v1/node?path=/%ff', undefined, 400, 'U+fffd'],
     ['GET', '/api/v1/node?path=/&path=/a', undefined, 400, 'given twice'],
-    ['GET', '/api/v1/node?path=/&__proto__=1', undefined, 400, 'unknown; expected path, encoding'],
+    ['GET', '/api/v1/node?path=/&__proto__=1', undefined, 400, 'unknown parameter; expected path, encoding'],
     ['GET', '/api/v1/tree?path=/&limit=1001', undefined, 400, 'query.limit'],
     ['GET', '/api/v1/tree?path=/&limit=ten', undefined, 400, 'expected number'],
     ['GET', '/api/v1/tree?path=/&cursor=nonsense', undefined, 400, 'query.cursor'],

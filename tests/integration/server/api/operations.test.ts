@@ -25,7 +25,7 @@ describe('a standalone server', () => {
     const { alerts, ensemble, zxid, nodes } = await server.http.call('GET /overview');
     expect(alerts.map(({ check, level, text }) => `${check} ${level}: ${text}`)).toEqual([
       'members ok: 1/1 servers answer',
-      'agreement ok: no server is far behind the newest',
+      'agreement ok: no server lags far behind the highest zxid',
       ...alerts.filter(({ check }) => check === 'latency').map(({ text }) => `latency warning: ${text}`),
       'crowds warning: /heavy holds 600 kB',
       'access warning: any client may create and delete nodes at /',

@@ -178,7 +178,7 @@ describe('a browser', () => {
   it('logs in once with a one-time token, and writes only with cookie and CSRF token together', async () => {
     const body = { scheme: 'token', token: server.server.oneTimeToken()! } as const;
     const login = await http.send('POST /login', { body });
-    expect((await http.problem('POST /login', { body })).detail).toContain('used up');
+    expect((await http.problem('POST /login', { body })).detail).toContain('already used');
     const [cookie] = login.headers['set-cookie']!;
     expect(cookie).toMatch(/^corral_\d+=[\w-]{32}; HttpOnly; SameSite=Strict$/);
     const browser = http.with({ cookie: `other=1; ${cookie.split(';')[0]}` });

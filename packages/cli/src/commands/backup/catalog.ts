@@ -65,7 +65,9 @@ async function readChainDir(store: Store, directory: ChainDir): Promise<Chain | 
   const all = directory.keys.flatMap((key) => parseSegment(key) ?? []);
   const manifestKey = directory.keys.find((key) => isManifest(key.split('/')[1]));
   if (manifestKey === undefined)
-    return all.length === 0 ? directory : { ...directory, problem: `${directory.id} has lost its manifest` };
+    return all.length === 0
+      ? directory
+      : { ...directory, problem: `the manifest of backup ${directory.id} is missing` };
   try {
     const manifest = await getManifest(store, manifestKey);
     const segments = longestPath(manifest.from, all);
@@ -80,7 +82,7 @@ async function readChainDir(store: Store, directory: ChainDir): Promise<Chain | 
 
 function whatIsMissing(chain: Chain): string | undefined {
   const part = chain.parts.find((name) => !chain.keys.includes(`${chain.id}/${name}`));
-  if (part !== undefined) return `${chain.id}/${part} is missing`;
+  if (part !== undefined) return `the backup file ${chain.id}/${part} is missing`;
   const { zxid } = endOf(chain);
   const isCut = chain.spare.some(({ to }) => to.zxid > zxid);
   return isCut ? `the log of backup ${chain.id} lacks the segment after ${formatZxid(zxid)}` : undefined;

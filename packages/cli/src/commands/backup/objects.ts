@@ -108,12 +108,12 @@ export async function putManifest(store: Store, id: string, manifest: Manifest):
 /** Reads an object, verifies its hash and decompresses it. Throws Damaged. */
 export async function getChecked(store: Store, key: string): Promise<Uint8Array> {
   const bytes = await store.get(key);
-  if (bytes === undefined) throw new Damaged(`${key} is missing`);
+  if (bytes === undefined) throw new Damaged(`the backup file ${key} is missing`);
   if (hashOf(bytes) !== key.split('.').at(-2))
-    throw new Damaged(`${key} does not have the hash in its name: the backup file is corrupt`);
+    throw new Damaged(`the backup file ${key} is corrupt: its content does not have the hash in its name`);
   if (!key.endsWith('.gz')) return bytes;
   return promisify(gunzip)(bytes, { maxOutputLength: objectBytesMax }).catch(() => {
-    throw new Damaged(`${key} cannot be unpacked, or is too large for a backup file`);
+    throw new Damaged(`the backup file ${key} cannot be decompressed, or exceeds ${objectBytesMax} bytes`);
   });
 }
 
@@ -121,7 +121,8 @@ export async function getChecked(store: Store, key: string): Promise<Uint8Array>
 export async function getManifest(store: Store, key: string): Promise<Manifest> {
   const text = Buffer.from(await getChecked(store, key)).toString();
   const { source, time, parts, ...rest } = fieldsOf(text);
-  if (rest['format'] !== format) throw new Damaged(`${key} has an unknown format; a later release may have written it`);
+  if (rest['format'] !== format)
+    throw new Damaged(`the backup manifest ${key} has an unknown format; a later release may have written it`);
   const from = parsePosition(rest['from']);
   const ttlNodes = ttlModes.find((mode) => mode === rest['ttlNodes']);
   if (typeof source === 'string' && from && isTime(time) && ttlNodes && Array.isArray(parts) && parts.every(isPart))
@@ -142,6 +143,7 @@ export function recordsIn(log: Uint8Array): LogRecord[] {
   const scanner = new LogScanner({ size: log.length, read: (at, length) => log.subarray(at, at + length) });
   const records: LogRecord[] = [];
   for (let record = scanner.next(); record !== undefined; record = scanner.next()) records.push(record);
-  if (scanner.ending.kind !== 'clean') throw new ProtocolError(`the log is damaged at offset ${scanner.ending.offset}`);
+  if (scanner.ending.kind !== 'clean')
+    throw new ProtocolError(`the transaction log is damaged at offset ${scanner.ending.offset}`);
   return records;
 }

@@ -37,7 +37,7 @@ async function requireValid(store: Store, chain: Chain): Promise<void> {
     while ((await contents.next()).done !== true);
   } catch (error) {
     if (!(error instanceof Damaged)) throw error;
-    throw new Damaged(`${error.message}, so no older chain was removed; run corral backup verify`);
+    throw new Damaged(`${error.message}, so no older backup was removed; run corral backup verify`);
   }
 }
 

@@ -54,7 +54,7 @@ export async function loadSnapshot(reading: Reading, chain: Chain): Promise<Rest
     const { digest, lastZxid } = reader.finish();
     if (lastZxid !== chain.from.zxid || state.tree.count === 0)
       throw new ProtocolError(
-        `the snapshot is not the tree that the manifest names, at zxid ${formatZxid(chain.from.zxid)}`,
+        `the snapshot is empty, or does not end at zxid ${formatZxid(chain.from.zxid)} as the backup manifest states`,
       );
     state.snapshotDone({ zxid: lastZxid, digest });
   });
@@ -93,7 +93,9 @@ export async function replay(
 }
 
 export const digestProblem = ({ digestMismatches }: RestoredState): string | undefined =>
-  digestMismatches === 0 ? undefined : `after ${digestMismatches} of the transactions, the tree has a wrong digest`;
+  digestMismatches === 0
+    ? undefined
+    : `the restored tree does not match the logged digest after ${digestMismatches} of the transactions`;
 
 /** Verifies a snapshot and its log segments by restoring them in memory. Returns an error message if that fails. */
 export async function verify(reading: Reading, chain: Chain): Promise<string | undefined> {
@@ -107,7 +109,7 @@ export async function verify(reading: Reading, chain: Chain): Promise<string | u
     });
     const fork =
       unseen.size > 0
-        ? 'the backup chain is forked: two copies of one server have continued it, and only one is restored'
+        ? 'the backup chain is forked: two copies of one server have appended different transactions, and only one branch is restored'
         : undefined;
     const problem = digestProblem(state) ?? fork;
     return chain.problem ?? (problem && `${chain.id}: ${problem}`);

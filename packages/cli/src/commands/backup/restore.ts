@@ -58,7 +58,9 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
 
 async function refuseUsed(directory: string): Promise<void> {
   if (existsSync(directory) && (await readdir(directory)).some((name) => !name.startsWith(partialPrefix)))
-    throw new UsageError(`${directory} holds data: stop the server, and move that directory away first`);
+    throw new UsageError(
+      `the restore target ${directory} holds data: stop the server, and move that directory away first`,
+    );
 }
 
 /**
@@ -102,7 +104,7 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
     throw new Error(`the backup has no transaction ${formatZxid(zxid)}; the last one before it is ${reached}`);
   if (until !== Infinity && segments.some((later) => later.to.zxid > state.tree.lastZxid && later.time <= until))
     throw new Error(
-      `the leader's clock went back, so the requested time came twice, first after ${reached}: name a --zxid`,
+      `the leader's clock went back, so the requested time occurs twice in the log, first after zxid ${reached}: name a --zxid`,
     );
   return { state, time };
 }

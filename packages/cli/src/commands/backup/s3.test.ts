@@ -76,7 +76,7 @@ it.each([
   [400, 'InvalidRequest', /400 InvalidRequest: the reason$/],
   [403, 'SecondLevelDomainForbidden', /AWS_S3_ADDRESSING_STYLE=virtual/],
   [400, 'ExpiredToken', /renew/],
-  [404, 'NoSuchBucket', /there is no bucket/],
+  [404, 'NoSuchBucket', /there is no S3 bucket/],
 ])('explains %i %s', async (status, code, message) => {
   const { store } = await bucket([refusal(status, code)]);
   await expect(store.get('k')).rejects.toThrow(message);

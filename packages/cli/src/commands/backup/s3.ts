@@ -74,7 +74,7 @@ async function openClient(env: Context['env']): Promise<S3Client> {
         const result = await next(args);
         const response = result.response as { readonly statusCode: number; body: Readable };
         const bytes = await bounded(response.body);
-        if (bytes === undefined) throw new Damaged('the response is too large for a backup object');
+        if (bytes === undefined) throw new Damaged('the S3 response is too large for a backup object');
         // Check that the body is an object listing: the SDK would parse any other response as an empty bucket.
         if (
           commandName === 'ListObjectsV2Command' &&
@@ -128,7 +128,7 @@ const listing =
     }
   };
 
-const noBucket = (bucket: string): Error => new UsageError(`there is no bucket ${bucket}: create it first`);
+const noBucket = (bucket: string): Error => new UsageError(`there is no S3 bucket ${bucket}: create it first`);
 
 function unlessMissing(error: SdkError): undefined {
   if (error.$metadata?.httpStatusCode !== 404 || error.name === 'NoSuchBucket') throw error;

@@ -55,7 +55,7 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
   if (chain && outcome === 'foreign') {
     history = historyAfter(chain);
     notify(
-      `the servers were rolled back, or are a copy: they do not continue history ${chain.history}; ${history} begins`,
+      `the servers were rolled back, or are a copy: their log does not continue backup history ${chain.history}; starting history ${history}`,
     );
   } else if (chain && outcome === 'lost') {
     notify(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
@@ -81,7 +81,9 @@ async function newestChain({ store, notify }: Shipping, source: string): Promise
   const latest = chains.findLast((chain) => chain.source === source && !ended.has(chain.history));
   const own = latest && chainsOf(chains, latest.history).at(-1);
   if (own === undefined && chains.length > 0)
-    notify(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
+    notify(
+      `the servers are new to this backup, or were restored or replaced: starting backup history ${source.slice(0, 8)}`,
+    );
   // Lost log segments can be fetched again. If a snapshot part is lost, report time 0 to force a new snapshot.
   const isWhole = own?.parts.every((name) => own.keys.includes(`${own.id}/${name}`));
   return own && isWhole === false ? { ...own, time: 0 } : own;
@@ -143,7 +145,10 @@ async function pageAfter(server: Source, zxid: Zxid, source: string): Promise<Pa
     if (page.source !== source) throw failure(server, 'the server was restored or replaced during this backup');
     if (page.reach !== 'behind' || (attempt === lag.attempts && page.isLeader)) return page;
     if (attempt === lag.attempts)
-      throw failure(server, `the server has not reached ${formatZxid(zxid)}; add the leader to --admin`);
+      throw failure(
+        server,
+        `the server has not reached ${formatZxid(zxid)}, the zxid from which the backup continues; add the leader to --admin`,
+      );
     await pause(lag.pauseMs, server.signal);
   }
 }
@@ -211,7 +216,10 @@ async function begin(
     const recorded = anchor && orFailure(server, () => txnOf(anchor)).digest;
     const { digest, lastZxid } = summary;
     if (lastZxid !== zxid || (digest && recorded?.version === digest.version && recorded.value !== digest.value))
-      throw failure(server, `the server's snapshot is not the tree that its log records at ${formatZxid(zxid)}`);
+      throw failure(
+        server,
+        `the zxid or digest of the server's snapshot does not match its log at ${formatZxid(zxid)}`,
+      );
     const from = anchor === undefined ? { zxid, mark: unmarked } : positionOf(anchor);
     const manifest = { source, from, time, ttlNodes, parts: keys.map((key) => key.slice(id.length + 1)) };
     await beforeManifest();

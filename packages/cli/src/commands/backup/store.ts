@@ -41,7 +41,8 @@ export const directoryStore = (root: string): Store => ({
   async get(key) {
     const found = await stat(join(root, key)).catch(unless('ENOENT'));
     if (found === undefined) return undefined;
-    if (!found.isFile() || found.size > objectBytesMax) throw new Damaged(`${key} is too large, or not a file`);
+    if (!found.isFile() || found.size > objectBytesMax)
+      throw new Damaged(`the backup file ${key} exceeds ${objectBytesMax} bytes, or is not a regular file`);
     return readFile(join(root, key)).catch(unless('ENOENT'));
   },
   async put(key, bytes) {

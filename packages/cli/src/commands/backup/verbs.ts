@@ -82,7 +82,8 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
     if (follow) await repeat(round, chain, { interval, signal, notify });
   } catch (error) {
     if (!signal.aborted) throw error;
-    if (!follow) throw new Error('interrupted; the next run resumes from here', { cause: error });
+    if (!follow)
+      throw new Error('interrupted; the next run resumes after the last saved transaction', { cause: error });
   }
 }
 

@@ -78,7 +78,7 @@ function registerRepairs(cluster: Command, context: Context): void {
     .command('initialize')
     .description('start a new ensemble with a majority of empty servers; refused if a reachable member has data')
     .option(...instead)
-    .option('-n, --dry-run', 'check that every server would accept it, change nothing')
+    .option('-n, --dry-run', 'check that every server can be initialized, and change nothing')
     .action(async ({ admin, dryRun = false }: AdminFlag & { readonly dryRun?: boolean }, command: Command) => {
       const { initialize } = await import('./lift-guard.ts');
       const done = await initialize(admin, dryRun, globalsOf(command));
@@ -88,7 +88,7 @@ function registerRepairs(cluster: Command, context: Context): void {
     });
   cluster
     .command('accept-config')
-    .argument('<version>', 'as corral doctor and the log show it, such as 0x200000000')
+    .argument('<version>', 'the configuration version, as corral doctor and the log show it, such as 0x200000000')
     .description('let a member accept a newer configuration from a server that it does not know')
     .option(...instead)
     .action(async (version: string, { admin }: AdminFlag, command: Command) => {

@@ -42,7 +42,9 @@ export async function transferLeader(
   const { answer, reason } = await askCommand(leader, 'hand_over', timeoutMs, init, request);
   const from = answer?.handed_over_by;
   if (typeof from !== 'number')
-    throw new Error(`the leader refuses: ${reason ?? answer?.error ?? 'it is not a Corral server'}`);
+    throw new Error(
+      `the leader refuses to transfer leadership: ${reason ?? answer?.error ?? 'it is not a Corral server'}`,
+    );
   for (;;) {
     const asked = await Promise.all(
       endpoints.map((endpoint) => askCommand(endpoint, 'leader', timeoutMs, {}, request)),

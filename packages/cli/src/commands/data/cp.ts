@@ -45,6 +45,8 @@ async function writeOf(task: Task, node: CopiedNode, path: string, { overwrite }
   const there = overwrite === true ? await lookUp(task, path) : null;
   if (there === null) return { op: 'create', path, node };
   if (there.ephemeral)
-    throw new UsageError(`${path} is ephemeral: the copy would be deleted with the session of its owner`);
+    throw new UsageError(
+      `cannot overwrite ${path}: it is ephemeral, so the copied data would be deleted when its session ends`,
+    );
   return { op: 'setData', path, node, oldBytes: there.dataLength };
 }

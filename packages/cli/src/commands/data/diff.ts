@@ -12,7 +12,7 @@ export function registerDiff(program: Command, context: Context): void {
   const command = program
     .command('diff')
     .argument('<a>', treeSourceHelp)
-    .argument('<b>', 'same forms as <a>')
+    .argument('<b>', 'the second subtree: a path, host:port/path, zk://host/path, or a file')
     .option('--acl', 'also compare ACLs')
     .description('compare two subtrees; exit with 1 if they differ')
     .action((a: string, b: string, flags: DiffFlags, command: Command) =>

@@ -22,7 +22,7 @@ export function registerDu(program: Command, context: Context): void {
     .command('du')
     .argument('[path]', treeSourceHelp, '/')
     .option('--depth <n>', 'levels to show', '1')
-    .option('--top <n>', 'show only the n largest')
+    .option('--top <n>', 'show only the n largest subtrees')
     .description('show data size and node count per subtree, largest first')
     .action(async (path: string, flags: { depth: string; top?: string }, command: Command) => {
       const globals = globalsOf(command);

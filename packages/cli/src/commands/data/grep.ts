@@ -47,7 +47,7 @@ function patternOf(text: string, { fixed, ignoreCase }: GrepFlags): RegExp {
   try {
     return new RegExp(source, ignoreCase === true ? 'iu' : 'u');
   } catch (error) {
-    throw new UsageError(`"${text}" is not a pattern: ${(error as Error).message}`, { cause: error });
+    throw new UsageError(`"${text}" is not a valid regular expression: ${(error as Error).message}`, { cause: error });
   }
 }
 

@@ -93,7 +93,7 @@ function choose(differences: readonly Difference[], path: string, flags: ImportF
   if (flags.onConflict === 'fail' && conflicts.length > 0) {
     const first = absolutePath(path, conflicts[0].path);
     const rest = conflicts.length === 1 ? '' : ` and ${conflicts.length - 1} more`;
-    throw new UsageError(`${first}${rest} exist with other data: choose --on-conflict skip or overwrite`);
+    throw new UsageError(`${first}${rest} already exist with different data: choose --on-conflict skip or overwrite`);
   }
   return counted.filter(
     ({ kind }) =>

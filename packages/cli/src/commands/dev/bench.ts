@@ -43,7 +43,7 @@ export function registerBench(program: Command, context: Context): void {
     .option('--clients <n>', 'connections', '10')
     .option('--in-flight <n>', 'outstanding requests per connection', '8')
     .option('--size <bytes>', 'data size of each node', '128')
-    .option('--nodes <n>', 'nodes that are read and written', '100')
+    .option('--nodes <n>', 'number of test nodes to read and write', '100')
     .option('--duration <time>', 'duration of the run', '5s')
     .option('--path <path>', 'parent of the test nodes, deleted afterwards', '/corral-bench')
     .description('measure requests per second and latency')
@@ -62,7 +62,7 @@ export function registerBench(program: Command, context: Context): void {
 function planOf(flags: BenchFlags): Plan {
   const [, reads, writes] = /^r(\d+)w(\d+)$/.exec(flags.mix) ?? [];
   const total = Number(reads) + Number(writes);
-  if (!(total > 0)) throw new UsageError(`"${flags.mix}" is not a mix such as r90w10`);
+  if (!(total > 0)) throw new UsageError(`"${flags.mix}" is not a read/write mix such as r90w10`);
   return {
     reads: Number(reads) / total,
     clients: positive(flags.clients),

@@ -33,14 +33,18 @@ export function registerDev(program: Command, context: Context): void {
       new Option('--console <mode>', 'console.mode of an ensemble with --persist').choices(['off', 'read', 'write']),
     )
     .option('--tls', 'require TLS, with a temporary certificate')
-    .addOption(new Option('--command-name <name>', 'the program in the printed examples').default('corral').hideHelp())
+    .addOption(
+      new Option('--command-name <name>', 'the command name to use in the printed examples')
+        .default('corral')
+        .hideHelp(),
+    )
     .description('start a local server or ensemble for development')
     .action(async (flags: DevFlags, command: Command) => {
       const nodes = parseCount(flags.nodes);
-      if (nodes < 1 || nodes > 9) throw new UsageError('--nodes is 1 to 9');
+      if (nodes < 1 || nodes > 9) throw new UsageError('--nodes must be from 1 to 9');
       if (nodes > 1 && command.getOptionValueSource('port') === 'cli')
         throw new UsageError(
-          '--port is for one server: the servers of an ensemble take free ones, or --base-port with --persist',
+          '--port is for one server: the servers of an ensemble use free ports, or --base-port with --persist',
         );
       const persist = nodes > 1 ? flags.persist : undefined;
       if (persist === undefined && command.getOptionValueSource('basePort') === 'cli')

@@ -71,7 +71,7 @@ async function checkPorts(options: Options): Promise<void> {
   if (used.length === 0) return;
   let other = basePort + 1000;
   while (other <= highest && (await portsInUse({ ...options, basePort: other })).length > 0) other += 1000;
-  const advice = `Stop what uses it, or use other ports: --base-port ${other > highest ? 2181 : other}`;
+  const advice = `Stop the program that uses the port, or use other ports: --base-port ${other > highest ? 2181 : other}`;
   throw new Error([...used, advice].join('\n'));
 }
 

@@ -32,7 +32,7 @@ export function registerDoctor(program: Command, context: Context): void {
     .option('--config <file>', 'report which settings of a zoo.cfg are used, ignored or rejected')
     .option('--data-dir <dir>', 'the dataDir of a stopped server')
     .option('--data-log-dir <dir>', 'the dataLogDir, when it is another directory')
-    .option('--fix', 'delete leftovers of interrupted writes; loses no data')
+    .option('--fix', 'delete temporary files left by interrupted writes; loses no data')
     .option('-n, --dry-run', 'with --fix, --repair or --restore-vote: print what would be done')
     .option('--repair', 'move damaged files to a quarantine directory, and report the lost transactions')
     .option(

@@ -81,7 +81,9 @@ export function scriptsOf(configFile: string): Java {
     const stat = statSync(file);
     if (!stat.isFile() || stat.size > scriptBytesMax) return [`${file} is not a file of at most 64 KiB`];
     const unread = readAssignments(decodeFile(file, readFileSync(file), 'mark'), variables);
-    return unread.slice(0, 3).map((line) => `${file}:${line} is more than an assignment, so it was not evaluated`);
+    return unread
+      .slice(0, 3)
+      .map((line) => `${file}:${line} is not a plain variable assignment, so it was not evaluated`);
   });
   const flags = flagVariables.slice(isDebian ? 0 : 1).flatMap((name) => {
     const words = wordsOf(variables.get(name)!);

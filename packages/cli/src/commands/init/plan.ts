@@ -86,7 +86,7 @@ export function makePlan(options: InitOptions): Plan {
 
 function parseCount(text: string, flag: string, min: number): number {
   const value = /^\d{1,3}$/.test(text) ? Number(text) : -1;
-  if (value < min) throw new UsageError(`${flag} ${text}: expected a number from ${min} up`);
+  if (value < min) throw new UsageError(`${flag} ${text}: expected a number from ${min} to 999`);
   return value;
 }
 
@@ -94,7 +94,9 @@ function hostsOf(text: string | undefined, wanted: number): string[] {
   if (text === undefined) return Array.from({ length: wanted }, (_, index) => `corral-${index + 1}`);
   const hosts = text.split(',').map((host) => host.trim());
   if (hosts.length !== wanted) {
-    throw new UsageError(`--hosts names ${hosts.length}, but there are ${wanted} servers, observers included`);
+    throw new UsageError(
+      `--hosts names ${hosts.length}, but there are ${wanted} servers, observers included: give one host per server`,
+    );
   }
   for (const host of hosts) checkHost(host);
   const twice = hosts.find((host, index) => hosts.indexOf(host) !== index);

@@ -38,7 +38,7 @@ export function registerKubernetes(program: Command, context: Context): void {
     .option(...configOption)
     .option(
       '--down-only',
-      'before an upgrade: check that the ensemble can shrink, and remove only pods that cannot wait',
+      'before an upgrade: check that the ensemble can shrink, and remove only members that must leave before their pods stop',
     )
     .option('--wait <time>', 'how long to wait for the pods and for a leader', '4m')
     .action(async (lines: string[], { config, downOnly = false, wait }: ScaleFlags, command: Command) => {

@@ -54,9 +54,13 @@ export async function scale(
       // Retry authentication failures too: pods with the old password may still be running.
       const { message } = error as Error;
       if (Date.now() >= deadline)
-        throw new CodedError('OperationTimeout', `gave up: ${message}\nRepair the pods, and upgrade again`, {
-          cause: error,
-        });
+        throw new CodedError(
+          'OperationTimeout',
+          `scaling the ensemble timed out: ${message}\nRepair the pods, and upgrade again`,
+          {
+            cause: error,
+          },
+        );
       if (message !== lastReason) notify(`waiting: ${message}`);
       lastReason = message;
       await pause(retryMs, interrupted);
@@ -72,7 +76,7 @@ function refuseRenaming(present: readonly Member[], wanted: readonly Member[]): 
   const at = wanted.findIndex((member, index) => index < present.length && nameOf(member) !== nameOf(present[index]));
   if (at < 0) return;
   throw new UsageError(
-    `${nameOf(present[at])} would become ${nameOf(wanted[at])}: minServerId and clusterDomain cannot change`,
+    `${nameOf(present[at])} would become ${nameOf(wanted[at])}: minServerId and clusterDomain cannot change after installation`,
   );
 }
 

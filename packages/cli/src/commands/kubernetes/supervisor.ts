@@ -45,7 +45,8 @@ export async function supervise(
 
   async function pollTermination(current: Termination): Promise<void> {
     let reason = await current.poll();
-    if (reason === undefined && (await hasLostName(hostOf(self)))) reason = `${hostOf(self)} no longer resolves to it`;
+    if (reason === undefined && (await hasLostName(hostOf(self))))
+      reason = `${hostOf(self)} no longer resolves to this pod`;
     if (reason === undefined) return;
     log(`${podOf(self)} stops: ${reason}`);
     stop.abort();

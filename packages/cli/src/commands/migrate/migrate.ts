@@ -13,7 +13,7 @@ export function registerMigrate(program: Command, context: Context): void {
     migrate
       .command(name)
       .description(description)
-      .option('--back', 'from Corral to ZooKeeper')
+      .option('--back', 'migrate from Corral back to ZooKeeper')
       .option('--expire-sessions', 'with --back: accept that sessions which began at Corral expire')
       .option('--admin <host:port,...>', 'AdminServers of the members (default: port 8080 of each)');
   const load = () => import('./verbs.ts');
@@ -24,7 +24,7 @@ export function registerMigrate(program: Command, context: Context): void {
     async (_: unknown, command: Command) => (await load()).status(command.optsWithGlobals<Options>(), context),
   );
   verb('check', 'succeed only if the next member may be stopped now, or if all are migrated and healthy')
-    .argument('[id]', 'fail unless this member is the next one')
+    .argument('[id]', 'fail unless this member is the next one to migrate')
     .option('--config <file>', 'also check the zoo.cfg of this machine and its files; -D properties come from JVMFLAGS')
     .option('--wait <time>', 'wait up to this long for the step to become safe: 30s, 5m')
     .action(async (id: string | undefined, _: unknown, command: Command) =>

@@ -76,6 +76,6 @@ function rollbackObstacles({ hasAccessRules, hasKeyedSessions }: Facts, { mayExp
 export function outOfTurn(id: number, facts: Facts, goal: Goal): string[] {
   const left = remaining(facts, goal);
   if (left.at(0)?.id === id) return [];
-  if (left.some((member) => member.id === id)) return [`${nameOf(left[0])} comes before server ${id}`];
+  if (left.some((member) => member.id === id)) return [`${nameOf(left[0])} must be migrated before server ${id}`];
   return [`server ${id} runs ${goal.to} already`];
 }

@@ -112,5 +112,5 @@ async function conclude(facts: Facts, goal: Goal, blockers: string[], { output }
       : line(`not checked: the system properties of ${unread.join(', ')}; no AdminServer reported them`);
   const text = (): string => (isSafe ? line(verdict) + caveat : lines(blockers.map((reason) => `! ${reason}`)));
   await report(context, output, { value: { ...status, isSafe, obstacles: blockers }, text });
-  if (!isSafe) throw new ProblemsFound('this step is not safe: do not stop a member yet');
+  if (!isSafe) throw new ProblemsFound('this migration step is not safe: do not stop a member yet');
 }

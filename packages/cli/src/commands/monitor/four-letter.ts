@@ -13,7 +13,7 @@ export const wordCommand =
   (program: Command, context: Context): void => {
     const asking = program
       .command(word)
-      .option('--admin <host:port,...>', 'ask these AdminServers instead')
+      .option('--admin <host:port,...>', 'query these AdminServers instead of the client ports')
       .description(description)
       .action(async ({ admin }: { admin?: string }, command: Command) => {
         const globals = globalsOf(command);

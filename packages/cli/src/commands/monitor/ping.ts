@@ -25,7 +25,7 @@ interface Row {
 export function registerPing(program: Command, context: Context): void {
   const command = program
     .command('ping')
-    .option('--count <n>', 'requests for each server', '10')
+    .option('--count <n>', 'number of requests to send to each server', '10')
     .description('measure the connect time and request latency of each server')
     .action(async (flags: { count: string }, command: Command) => {
       const globals = globalsOf(command);

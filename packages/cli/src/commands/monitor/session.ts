@@ -22,7 +22,7 @@ export function registerSession(program: Command, context: Context): void {
   const session = program.command('session').description('diagnose or close a session');
   session
     .command('why')
-    .argument('<id>', 'as `corral sessions` and the logs show it')
+    .argument('<id>', 'the session id, as `corral sessions` and the logs show it')
     .option(...adminOption)
     .description('show the timeline of a session on all members, and why it ended')
     .action((id: string, options: Options, command: Command) =>

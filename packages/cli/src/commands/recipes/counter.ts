@@ -27,7 +27,7 @@ export function registerCounter(program: Command, context: Context): void {
   counter
     .command('add')
     .argument('<path>')
-    .argument('[amount]', 'may be negative', '1')
+    .argument('[amount]', 'the amount to add; may be negative', '1')
     .description('increment and print the new value')
     .action((path: string, text: string, _options: unknown, command: Command) => {
       const amount = parseAmount(text);

@@ -68,7 +68,7 @@ export function registerQueue(program: Command, context: Context): void {
   queue
     .command('revive')
     .argument('<path>')
-    .argument('<name>', 'as `queue dead` shows it')
+    .argument('<name>', 'the name of the item, as `queue dead` shows it')
     .description('move a dead letter back into the queue')
     .action(async (path: string, name: string, _options: unknown, command: Command) => {
       await withLargeItems(globalsOf(command), context, { path }, async (task) =>
@@ -98,7 +98,7 @@ function registerPut(queue: Command, context: Context): void {
     .command('put')
     .argument('<path>')
     .argument('<item>', 'the text, - for standard input, @file for a file, @@x for @x')
-    .option('--priority <n>', '0 to 999, smaller ones come first')
+    .option('--priority <n>', 'priority from 0 to 999; items with smaller numbers are taken first')
     .option('--delay <time>', 'delay delivery by this time')
     .option('--key <text>', 'deduplication key: do nothing if an item with this key is queued')
     .description('add an item')
@@ -122,7 +122,7 @@ function registerTake(queue: Command, context: Context): void {
   queue
     .command('take')
     .argument('<path>')
-    .argument('[command...]', 'after --: gets the item on standard input')
+    .argument('[command...]', 'the command to run, after --; it gets the item on standard input')
     .option('--wait <time>', 'exit with 124 if no item arrives within this time')
     .option('--loop', 'keep taking items until interrupted')
     .description('take an item; it is acknowledged if the command exits with 0, and redelivered otherwise')

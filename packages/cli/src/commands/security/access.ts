@@ -52,7 +52,7 @@ export function registerAccess(program: Command, context: Context): void {
     'set what a role may do at and below a path: letters of cdrwa, all or none',
     grant,
   );
-  editing('revoke <role> <path>', 'remove a rule, so that the next one above it applies', revoke);
+  editing('revoke <role> <path>', 'remove a rule, so that the rule of the nearest ancestor path applies', revoke);
   editing('bind <role> <who>', 'add world, digest:USER, sasl:NAME, x509:SUBJECT or ip:RANGE to a role', bind).option(
     '--password-env <variable>',
     'environment variable that holds the password of a digest user',
@@ -116,7 +116,8 @@ const unbind: Edit = (before, [role, who]) =>
 
 function memberFor(document: AccessDocument, who: string, password: string | undefined): string {
   const user = /^digest:([^:]+)$/.exec(who)?.[1];
-  if (user === undefined && password !== undefined) throw new UsageError('--password-env is for digest:USER');
+  if (user === undefined && password !== undefined)
+    throw new UsageError('--password-env applies only to a member of the form digest:USER');
   if (user === undefined) return who;
   const member =
     password === undefined ? membersNamed(document, who).at(0) : `digest:${digestId(`${user}:${password}`)}`;

@@ -32,7 +32,7 @@ export function registerAcl(program: Command, context: Context): void {
     .command('set')
     .argument('<path>')
     .argument('<rules>', `scheme:id:perms,... or ${aclNames.join(', ')}`)
-    .option('-R, --recursive', 'also for all descendants')
+    .option('-R, --recursive', 'also replace the ACLs of all descendants')
     .description('replace the ACL')
     .action((path: string, rules: string, _flags: unknown, command: Command) => setAcl(path, rules, command, context));
   changing(acl, 'add', 'add a rule, or replace the one for the same identity', (before, rule) => [

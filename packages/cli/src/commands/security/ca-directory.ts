@@ -37,7 +37,8 @@ export class CaDirectory {
   }
 
   async create(days: number): Promise<void> {
-    if (this.exists) throw new UsageError(`${this.#dir} has an authority already; use another --dir for a new one`);
+    if (this.exists)
+      throw new UsageError(`${this.#dir} already contains a certificate authority; use another --dir for a new one`);
     const authority = await createAuthority(days);
     await mkdir(this.#dir, { recursive: true });
     await writeAtomically(join(this.#dir, own.key), authority.key, secret);
@@ -55,7 +56,9 @@ export class CaDirectory {
   /** The path of the key store for `name`. */
   fileOf(name: string): string {
     if (isName(name)) return join(this.#dir, `${name}.pem`);
-    throw new UsageError(`"${name}": a name has up to 64 letters, digits and . _ @ -, and is not ca, crl or issued`);
+    throw new UsageError(
+      `invalid certificate name "${name}": use up to 64 letters, digits and . _ @ -; the names ca, crl and issued are reserved`,
+    );
   }
 
   /** Throws unless this CA issued the certificate, so that a renewal never signs a planted file. */
@@ -91,7 +94,8 @@ export class CaDirectory {
     this.#mustExist();
     const file = join(this.#dir, own.issued);
     const found = (existsSync(file) ? readCertificates({ file }) : []).filter((one) => subjectOf(one) === `CN=${name}`);
-    if (found.length === 0) throw new UsageError(`the authority in ${this.#dir} has issued no certificate to ${name}`);
+    if (found.length === 0)
+      throw new UsageError(`the certificate authority in ${this.#dir} has issued no certificate to ${name}`);
     return found;
   }
 
@@ -99,7 +103,7 @@ export class CaDirectory {
     this.#mustExist();
     const [certificate] = readCertificates({ file: this.caFile });
     if (Date.parse(certificate.validTo) < Date.now())
-      throw new UsageError(`${this.caFile} has expired; make a new authority with corral certs init --dir`);
+      throw new UsageError(`${this.caFile} has expired; make a new certificate authority with corral certs init --dir`);
     const key = readPem(join(this.#dir, own.key));
     if (!certificate.checkPrivateKey(createPrivateKey(key)))
       throw new UsageError(`${own.key} is not the private key of ${this.caFile}`);
@@ -109,7 +113,7 @@ export class CaDirectory {
   #mustExist(): void {
     if (!this.exists)
       throw new UsageError(
-        `${this.#dir} has no authority; name its directory with --dir (corral init makes certs/members and certs/clients), or make one with corral certs init`,
+        `${this.#dir} has no certificate authority; name its directory with --dir (corral init makes certs/members and certs/clients), or make one with corral certs init`,
       );
   }
 }

@@ -40,7 +40,7 @@ export function registerCerts(program: Command, context: Context): void {
   };
   verb(
     'init',
-    'create an authority: ca.pem is the trust store, ca.key signs and stays secret',
+    'create a certificate authority: ca.pem is the trust store, ca.key signs and stays secret',
     async (directory, _, { days }) => {
       await directory.create(parseDays(days));
       return [directory.caFile];
@@ -49,7 +49,7 @@ export function registerCerts(program: Command, context: Context): void {
   verb('issue <name>', 'write the key store <name>.pem, for the identity x509:CN=<name>', issue)
     .option('--hosts <a,b>', 'names and addresses of a server; a client needs none')
     .option('--days <n>', 'validity in days', '730');
-  verb('renew [names...]', 'replace these key stores, or all; servers load them without a restart', renew)
+  verb('renew [names...]', 'reissue the named certificates, or all; servers load them without a restart', renew)
     .option('--hosts <a,b>', 'new host names and addresses')
     .option('--days <n>', 'validity in days (default: the same as before)');
   verb(

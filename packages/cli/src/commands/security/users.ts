@@ -21,12 +21,15 @@ interface Flags {
 export function registerUsers(program: Command, context: Context): void {
   const users = program.command('users').description('manage the SASL users file');
   const verb = (usage: string, description: string): Command =>
-    users.command(usage).description(description).option('--file <path>', 'the setting sasl.usersFile', 'users');
+    users
+      .command(usage)
+      .description(description)
+      .option('--file <path>', 'the users file, as named by the server setting sasl.usersFile', 'users');
   verb('add <name>', 'add a user, or change a password; prints a random password unless one is given')
     .option('--password-env <variable>', 'environment variable that holds the password')
     .action(async (username: string, { file, passwordEnv }: Flags, command: Command) => {
       if (!/^[\p{L}\d_][\p{L}\d_./@-]{0,127}$/u.test(username))
-        throw new UsageError(`"${username}": a name has up to 128 letters, digits and _ . / @ -`);
+        throw new UsageError(`invalid user name "${username}": use up to 128 letters, digits and _ . / @ -`);
       const password =
         passwordEnv === undefined ? randomBytes(18).toString('base64url') : passwordIn(context, passwordEnv);
       const isKnown = existsSync(file) && readUsersFile(file).has(username);

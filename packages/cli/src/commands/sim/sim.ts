@@ -65,10 +65,10 @@ export function registerSim(program: Command, context: Context): void {
       ]),
     )
     .option('--html <file>', 'with --scenario: also write an interactive sequence diagram')
-    .option('--defect <name>', 'in a clone: apply the patch of a known defect (repeatable)', collect, [])
+    .option('--defect <name>', 'in a Git clone of Corral: apply the patch of a known defect (repeatable)', collect, [])
     .option('--knobs <list>', 'override parameters that the seed picks: voters=5,tickMs=100', '')
     .option('--only <steps>', 'run only these steps of the seed: write1,crash0, or nothing')
-    .option('--long', 'a run of up to 200,000 events')
+    .option('--long', 'simulate a longer run, of up to 200,000 events')
     .option('--shrink', 'reduce a failing run to the steps that it needs to fail')
     .option('--verbose', 'log what every server does')
     .action(async (options: SimOptions) => {
@@ -91,7 +91,7 @@ export function registerSim(program: Command, context: Context): void {
     "sim --scenario 'scenario=boot+A+B+C;settle;kill+C;elect+B'",
     'sim --scenario packages/sim/scenarios/A13-memory-kept-across-elections.scenario',
   );
-  command.addHelpText('after', '\nPrints one line about the run; exit code 1 when a rule was broken.');
+  command.addHelpText('after', '\nPrints one line about the run; exit code 1 when an invariant was violated.');
 }
 
 /** Prints the transcript. Throws if an expectation of the scenario fails. */
@@ -113,14 +113,14 @@ async function playScenario(file: string, { html, defect }: SimOptions, context:
     );
   if (isCaught) return;
   if (failure !== undefined) throw new Error(`${name}: ${failure}`);
-  if (violation !== undefined) throw new Error(`${name}: expected a violation, but no rule was broken`);
+  if (violation !== undefined) throw new Error(`${name}: expected a violation, but all invariants held`);
 }
 
 /** Extracts the scenario from a URL of the simulator's web explorer. Undefined if `link` is a file name. */
 function linkedScenario(link: string): string | undefined {
   const scenario = scenarioIn(link);
   if (scenario === undefined && /^(https?|file):/.test(link))
-    throw new UsageError('the link has no scenario; copy it from the explorer, and put it in quotes');
+    throw new UsageError('the link has no scenario; copy it from the protocol explorer page, and put it in quotes');
   if (scenario === undefined) return undefined;
   // A scenario from a URL is untrusted, so apply the same size limits as the simulator's web explorer.
   const writes = [...scenario.matchAll(/^ *puts +(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
@@ -147,7 +147,7 @@ async function simulate(
   if (options.shrink === true) {
     const shrunk = sim.shrink(seed, run);
     if (shrunk !== undefined) throw new Error(withDefects(reportShrunk(shrunk)));
-    stderr.write(`seed ${seed} breaks no rule, so there is nothing to shrink\n`);
+    stderr.write(`seed ${seed} violates no invariant, so there is nothing to shrink\n`);
   }
   const note = verbose === true ? { note: (line: string) => stdout.write(`${line}\n`) } : {};
   const report = sim.runSeed(seed, { ...run, ...note });

@@ -48,7 +48,7 @@ async function importZk(
   globals: GlobalOptions,
   context: Context,
 ): Promise<void> {
-  if (!isUnused(to)) throw new UsageError(`${to.dataDir} is in use: give an empty or new directory`);
+  if (!isUnused(to)) throw new UsageError(`the destination ${to.dataDir} is in use: give an empty or new directory`);
   const plan = planImport(from, to);
   const { starts, refused, lastZxid } = plan.diagnosis;
   if (plan.copies.length === 0)
@@ -70,7 +70,7 @@ async function importZk(
     shown.end();
     if (!copy.starts || copy.lastZxid !== lastZxid)
       throw new ProblemsFound(
-        `the copy differs from ${from.dataDir}: does a server write to it? Stop that one, empty ${to.dataDir}, begin again`,
+        `the copy differs from ${from.dataDir}: stop any server that writes to the source, empty ${to.dataDir}, and import again`,
       );
   }
   const value = { from: from.dataDir, to: to.dataDir, files: plan.copies.length, zxid: formatZxid(lastZxid!), dryRun };

@@ -122,7 +122,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   { name: 'monitor', meaning: 'All metrics, as `mntr` shows them.', aliases: ['mntr'], run: monitor },
   {
     name: 'observer_connection_stat_reset',
-    meaning: 'Does nothing: there are no such statistics.',
+    meaning: 'Does nothing: Corral keeps no statistics of observer connections.',
     aliases: ['orst'],
     allowsGet: true,
     guard: 'changes',

@@ -4,7 +4,7 @@ import { endRefusals, sessionIdOf } from '../../sessions/reports.ts';
 import type { ServerStatus } from '../../status/server-status.ts';
 import type { Answer, Call } from './json.ts';
 
-const badId = { error: 'id: expected a session such as 0x100000a2b3c0001' };
+const badId = { error: 'id: expected a session id such as 0x100000a2b3c0001' };
 
 export function view({ sessions }: ServerStatus, query: Call['query']): Answer<'session'> {
   const id = sessionIdOf(query['id'] ?? '');

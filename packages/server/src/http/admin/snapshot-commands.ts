@@ -157,7 +157,7 @@ async function txnLog(facts: ServerStatus, after: string | undefined): Promise<O
   const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
   if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
   if (after !== undefined && !(/^0x[0-9a-f]{1,16}$/.test(after) && isSafeZxid(Number(after))))
-    return refused(400, 'after must be a zxid, such as 0x1f');
+    return refused(400, 'the parameter "after" must be a zxid, such as 0x1f');
   const log = await facts.decidedLog(after === undefined ? undefined : Number(after));
   if (log === undefined)
     return refused(

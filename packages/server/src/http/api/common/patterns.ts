@@ -62,7 +62,7 @@ function wideClassesIn(source: string): number {
 /** Throws ProblemError when the expression is invalid or too large. */
 export function regexOf(source: string): Pattern {
   const refusal = (why: string): ProblemError => new ProblemError('BadRequest', `query.regex: ${why}`);
-  const tooLarge = 'the expression is too large; use * or + in place of counted repetitions';
+  const tooLarge = 'the regular expression is too large; use * or + in place of counted repetitions';
   // Counted repetitions are expanded by the compiler, so estimate the size first. An empty \Q\E may follow a group.
   let size = source.length;
   for (const [, group, least, most] of source.matchAll(/(\)|\\E|)\{(\d+)(?:,(\d*))?\}/g)) {
@@ -71,7 +71,9 @@ export function regexOf(source: string): Pattern {
   }
   if (size > 4 * patternLimits.instructionsMax) throw refusal(tooLarge);
   if (wideClassesIn(source) > patternLimits.wideClassesMax)
-    throw refusal(`at most ${patternLimits.wideClassesMax} classes may use \\p or a case-insensitive non-ASCII range`);
+    throw refusal(
+      `at most ${patternLimits.wideClassesMax} character classes of a regular expression may use \\p or a case-insensitive non-ASCII range`,
+    );
   let compiled: RE2JS;
   try {
     compiled = RE2JS.compile(source);

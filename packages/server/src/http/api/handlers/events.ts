@@ -43,7 +43,8 @@ export function eventHandlers() {
 function whyNoRoom({ account, isAdministrator }: Holder, open: readonly Holder[]): string | undefined {
   if (open.filter((one) => one.account === account).length >= streamsPerCallerMax)
     return `this caller has ${streamsPerCallerMax} event streams open; close one, or log in as another user`;
-  if (open.length >= streamsMax) return `${streamsMax} event streams are open; try again later`;
+  if (open.length >= streamsMax)
+    return `${streamsMax} event streams are open, which is the limit of this server; try again later`;
   if (!isAdministrator && open.filter((one) => !one.isAdministrator).length >= ordinaryStreamsMax)
     return `${ordinaryStreamsMax} event streams are open, and the rest is kept for administrators; try again later`;
   return undefined;

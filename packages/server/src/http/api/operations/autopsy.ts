@@ -41,8 +41,9 @@ async function fetchView(server: number, id: string, { facts, caller }: Call): P
     const askedAt = Date.now();
     const viewUrl = new URL(`${url}${apiBase}/sessions/${id}/view`);
     const { data: view } = sessionView.safeParse(await getJson(viewUrl, transportTo(viewUrl, facts), signal));
-    if (view === undefined) throw new Error('the response is not a session view');
-    if (view.server !== server) throw new Error(`server ${view.server} answers there; check console.members`);
+    if (view === undefined) throw new Error('the response is not a valid session record');
+    if (view.server !== server)
+      throw new Error(`server ${view.server} answers at the address of this member; check console.members`);
     return onOwnClock(view, askedAt, Date.now());
   } catch (error) {
     return { server, url, reason: reasonOf(signal.aborted ? signal.reason : error, timeoutMs) };

@@ -29,7 +29,10 @@ function startOf(tree: Tree, cursor: string | undefined): number {
   if (cursor === undefined) return 0;
   const [name, index] = partsOfCursor<[string, number]>(cursor, ['', 0]);
   if (name === nameOf(tree)) return index;
-  throw new ProblemError('Conflict', 'the cursor is from another server, or from before a restart; search again');
+  throw new ProblemError(
+    'Conflict',
+    'the search cursor is from another server, or from before a restart; search again',
+  );
 }
 
 /** One predicate for each Stat filter in the query. */

@@ -136,7 +136,10 @@ export class Callers {
     if (!mayBeForProxy) guesses.count(scheme, caller.address);
     const isRepeat = mayBeForProxy && !guesses.countOnce(scheme, hashOf(credentials), caller.address);
     if (!isRepeat) this.#audit(caller, errorCodes.AuthFailed);
-    const what = credentials.scheme === 'token' ? 'the token is wrong or used up' : 'the user or the password is wrong';
+    const what =
+      credentials.scheme === 'token'
+        ? 'the login token is wrong, or is a one-time token that was already used'
+        : 'the user or the password is wrong';
     throw new ProblemError('AuthFailed', what);
   }
 
