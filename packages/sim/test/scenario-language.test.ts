@@ -17,7 +17,7 @@ test.each([
   [['boot A B C', 'run $ms'], /line 3: "\$ms" is not inside a loop over ms/],
   [['boot A B C', 'for k in 1..3', 'kill A', 'end'], /line 3: .*put "boot" inside the loop/],
   [['for k in crash points', 'boot A B C', 'crash A after 3 any', 'end'], /line 2: the loop never uses \$k/],
-  [['boot A B C with apache=8'], /line 2: apache=8 names a server that is not there/],
+  [['boot A B C with apache=8'], /line 2: apache=8 names a server that is not booted/],
   [['boot A B C joiners D with apache=1'], /line 2: .*cannot be reconfigured/],
   [['elect C'], /line 2: "elect C" before "boot"/],
 ])('a script with a mistake is refused with its line and what is allowed: %j', (lines, message) => {

@@ -46,7 +46,7 @@ export function parseAccess(data: Uint8Array, origin: 'new' | 'stored' = 'new'):
   demand(data.length <= bytesMax, `the access rules take ${data.length} bytes; the limit is ${bytesMax}`);
   const { enabled, roles, allowLockOut = false, format, ...unknown } = objectOf(jsonOf(data), 'the document');
   if (format !== undefined) {
-    demand(typeof format === 'number', '"format" must be a number');
+    demand(typeof format === 'number', '"format" must be a number in the access rules');
     demand(format === 1, `the access rules have format ${format}; this release reads format 1`);
     demand(origin === 'stored', 'remove "format": 1 is the default, and older members cannot read the key');
   }
@@ -55,7 +55,10 @@ export function parseAccess(data: Uint8Array, origin: 'new' | 'stored' = 'new'):
   demand(typeof allowLockOut === 'boolean', '"allowLockOut" must be true or false');
   const entries = Object.entries(objectOf(roles, '"roles"')).map(([name, role]) => [name, roleOf(name, role)] as const);
   const patterns = entries.flatMap(([, { members }]) => members.filter(isPattern)).length;
-  demand(patterns <= patternsMax, `there are ${patterns} addresses and wildcards; the limit is ${patternsMax}`);
+  demand(
+    patterns <= patternsMax,
+    `the access rules have ${patterns} addresses and wildcards; the limit is ${patternsMax}`,
+  );
   return { enabled, roles: Object.fromEntries(entries), allowLockOut };
 }
 
@@ -69,7 +72,10 @@ function roleOf(name: string, role: unknown): AccessRole {
   demand(Array.isArray(members), `role ${name} needs a list "members"`);
   for (const [path, letters] of Object.entries(objectOf(rules, `"rules" of role ${name}`))) {
     demand(isValidPath(path), `"${path}" is not a valid path`);
-    demand(typeof letters === 'string' && /^[cdrwa]{0,5}$/.test(letters), `${path}: permissions are letters of cdrwa`);
+    demand(
+      typeof letters === 'string' && /^[cdrwa]{0,5}$/.test(letters),
+      `${path}: permissions are letters of cdrwa (create, delete, read, write, admin)`,
+    );
   }
   return { members: members.map(memberOf), rules: rules as AccessRole['rules'] };
 }

@@ -9,5 +9,5 @@
 export function invariant(holds: boolean, rule: string, facts?: object): asserts holds {
   if (holds) return;
   const named = Object.entries(facts ?? {}).map(([name, value]) => `${name} ${String(value)}`);
-  throw new Error(`broken rule: ${rule}${named.length > 0 ? ` (${named.join(', ')})` : ''}`);
+  throw new Error(`invariant violated: ${rule}${named.length > 0 ? ` (${named.join(', ')})` : ''}`);
 }

@@ -155,7 +155,7 @@ export type InputBody = WithoutMoment<Input>;
 
 /** Error message for a reentrant call of `step`. */
 export const reentered = (what: string): string =>
-  `the host gave '${what}' to the core from inside an effect: inputs must come one after the other`;
+  `the core is not reentrant: the host passed it the input '${what}' from inside an effect callback`;
 
 /** Origin of a client's connection, and the facts that its transport knows about the client. */
 export interface ClientOrigin {

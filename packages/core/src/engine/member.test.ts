@@ -240,7 +240,7 @@ describe('an ensemble of three', () => {
     leader.soon = (task) => task();
     leader.connect();
     cluster.settle();
-    expect(leader.halts).toEqual([expect.stringContaining("the host gave 'turn' to the core from inside an effect")]);
+    expect(leader.halts).toEqual([expect.stringContaining("the input 'turn' from inside an effect")]);
   });
 
   test('a session that moved to another server is refused at the old one', () => {

@@ -341,7 +341,7 @@ export class Member extends Engine implements Application {
     return {
       makeTarget: () => (target = new RestoredState(this.options, this.#ensemble.commitLogCount)),
       adopt: () => {
-        if (target === undefined) throw new Error('reloading from disk produced no state');
+        if (target === undefined) throw new Error('reloading the snapshot and log returned no data tree');
         this.#adopt(target);
         return historyOf(target);
       },

@@ -14,7 +14,8 @@ import { UnreadableTxn } from '../zab/learning/learner-safety.ts';
 export function checkTxn(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined {
   try {
     const { header, txn } = readTxnPayload(payload, 0, payload.length, 'inPlace');
-    if (header.zxid !== zxid) throw new ProtocolError(`its header has another zxid, ${formatZxid(header.zxid)}`);
+    if (header.zxid !== zxid)
+      throw new ProtocolError(`header zxid ${formatZxid(header.zxid)} differs from the zxid of the proposal`);
     return configIn(txn);
   } catch (error) {
     if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;

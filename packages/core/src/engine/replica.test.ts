@@ -33,7 +33,7 @@ test('an input from inside an effect is refused, and the replica stops before it
   world.requestTurn = () => world.step({ kind: 'turn' });
   client.greet({});
   world.settle();
-  expect(world.halts).toEqual([expect.stringContaining("the host gave 'turn' to the core from inside an effect")]);
+  expect(world.halts).toEqual([expect.stringContaining("the input 'turn' from inside an effect")]);
   expect(world.log).toEqual([]);
 });
 

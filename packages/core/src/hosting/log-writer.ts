@@ -68,7 +68,7 @@ export class LogWriter {
 
   /** Recreates a deleted or replaced log from the open descriptor, closes it, and returns its path. */
   *recreate(): Steps<string> {
-    invariant(this.#file !== undefined, 'only an open log is recreated');
+    invariant(this.#file !== undefined, 'a log file must be open to be recreated');
     this.#storage.files.makeDir(this.#dir);
     yield* writeAtomically(this.#storage, this.#path, this.#file.read(this.#position));
     yield* this.close();

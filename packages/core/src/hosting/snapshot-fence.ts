@@ -62,7 +62,7 @@ export class SnapshotFence {
   }
 
   endRewrite(): void {
-    invariant(this.#rewrites > 0, 'only a running history rewrite can end');
+    invariant(this.#rewrites > 0, 'a TRUNC or SNAP must have begun before it ends');
     this.#rewrites--;
   }
 }

@@ -30,7 +30,7 @@ export function logFileHeader(): Uint8Array {
 export function logHeaderProblem(bytes: Uint8Array): string | undefined {
   if (bytes.length < logHeaderBytes)
     return `the file has ${bytes.length} bytes, but a log header needs ${logHeaderBytes}`;
-  if (new JuteReader(bytes).int() !== magic) return 'the file does not start like a transaction log';
+  if (new JuteReader(bytes).int() !== magic) return 'the file does not start like a transaction log (no ZKLG header)';
   return undefined;
 }
 

@@ -107,7 +107,8 @@ export class LogScanner {
 
   /** How the log file ended. Available once `next` has returned undefined. */
   get ending(): LogEnd {
-    if (this.#end === undefined) throw new Error('the ending of a log is known only after its last record');
+    if (this.#end === undefined)
+      throw new Error('cannot tell how the log file ends before all its records have been read');
     return this.#end;
   }
 

@@ -91,7 +91,7 @@ export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, l
   if (dir !== logDir && files.list(dir).includes(name)) {
     throw new RecoveryRefused({
       file: path,
-      problem: `the newest transactions of this server are here, and it was started with ${logDir} for its logs`,
+      problem: `the newest transactions of this server are here, in a file outside the configured log directory ${logDir}`,
       lostFrom: expected.zxid,
       advice: 'set dataLogDir as it was, or move the log files to the new directory',
     });

@@ -168,7 +168,7 @@ export class SnapshotReader {
   #count(next: 'sessions' | 'acls'): boolean {
     if (this.#end - this.#at < 4) return false;
     this.#left = this.#int(this.#at);
-    if (this.#left < 0) throw new ProtocolError(`impossible number of ${next} in the snapshot: ${this.#left}`);
+    if (this.#left < 0) throw new ProtocolError(`negative number of ${next} in the snapshot: ${this.#left}`);
     this.#at += 4;
     this.#part = next;
     return true;
@@ -208,7 +208,7 @@ export class SnapshotReader {
     if (at + 4 > this.#end) return false;
     const count = this.#int(at);
     if (count < -1 || count > fieldBytesMax)
-      throw new ProtocolError(`impossible number of entries in an ACL: ${count}`);
+      throw new ProtocolError(`an ACL in the snapshot declares ${count} entries, outside -1..${fieldBytesMax}`);
     at += 4;
     for (let field = 0; field < 2 * count; field++) {
       if (field % 2 === 0) at += 4;
@@ -220,7 +220,8 @@ export class SnapshotReader {
 
   #length(at: number): number {
     const length = this.#int(at);
-    if (length < -1 || length > fieldBytesMax) throw new ProtocolError(`unreasonable length ${length} in the snapshot`);
+    if (length < -1 || length > fieldBytesMax)
+      throw new ProtocolError(`snapshot field length ${length} is outside -1..${fieldBytesMax}`);
     return length;
   }
 
@@ -315,7 +316,8 @@ export class SnapshotReader {
 
 function longAt(numbers: DataView, at: number): number {
   const high = numbers.getInt32(at);
-  if (high >= safeHighMax || high < -safeHighMax) throw new ProtocolError('a 64-bit field of a node is out of range');
+  if (high >= safeHighMax || high < -safeHighMax)
+    throw new ProtocolError('a 64-bit field of a snapshot node is out of range (53 bits)');
   return high * twoTo32 + numbers.getUint32(at + 4);
 }
 

@@ -136,7 +136,8 @@ export class MemoryCluster {
   }
 
   settle(): void {
-    for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('cluster busy after 100k events');
+    for (let steps = 0; this.advance(); steps++)
+      if (steps > 100_000) throw new Error('cluster not idle after 100k events');
   }
 
   /** Advances the time, and runs all timers that come due. */

@@ -237,7 +237,7 @@ export class MemoryPipelines {
 
   settle(): void {
     for (let steps = 0; this.advance(); steps++)
-      if (steps > 100_000) throw new Error('pipelines busy after 100k events');
+      if (steps > 100_000) throw new Error('the request pipelines are still not idle after 100,000 events');
   }
 
   /** Reports each learner's active sessions to the leader. */

@@ -250,7 +250,7 @@ export class TestClient {
     if (reply.err !== 0) return {} as OpResponse<N>;
     const body = new JuteReader(reply.body);
     const result = rowOf(op).response.read(body);
-    if (body.remaining !== 0) throw new Error(`${body.remaining} bytes too many in a reply`);
+    if (body.remaining !== 0) throw new Error(`the reply has ${body.remaining} bytes left after its last field`);
     return result;
   }
 

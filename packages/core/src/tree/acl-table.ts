@@ -48,14 +48,14 @@ export class AclTable {
   retain(id: number): void {
     if (id === openAclId) return;
     const entry = this.#byId.get(id);
-    invariant(entry !== undefined, 'a node names an access control list that exists');
+    invariant(entry !== undefined, 'the ACL id of a node must be in the ACL table');
     entry.references++;
   }
 
   release(id: number): void {
     if (id === openAclId) return;
     const entry = this.#byId.get(id);
-    invariant(entry !== undefined, 'an access control list stays as long as a node has it');
+    invariant(entry !== undefined, 'an ACL must stay in the ACL table while a node refers to it');
     if (--entry.references > 0) return;
     this.#byId.delete(id);
     if (this.#byKey.get(entry.key) === id) this.#byKey.delete(entry.key);
@@ -73,7 +73,8 @@ export class AclTable {
    */
   expect(id: number): void {
     if (this.has(id)) return;
-    if (!(id > 0 && id <= idMax)) throw new ProtocolError(`invalid ACL id ${id}`);
+    if (!(id > 0 && id <= idMax))
+      throw new ProtocolError(`invalid ACL id ${id} in the snapshot: expected 1 to ${idMax}`);
     this.load(id, []);
     this.#expected.add(id);
   }

@@ -27,8 +27,8 @@ test('zxids are dense inside an epoch and an epoch starts at one', () => {
 
 test('a hole or a step back is never appended', () => {
   const history = historyOf(z(1, 0), z(1, 1));
-  expect(() => history.append({ zxid: z(1, 3), payload: payload() })).toThrow('no holes');
-  expect(() => history.append({ zxid: z(1, 1), payload: payload() })).toThrow('no holes');
+  expect(() => history.append({ zxid: z(1, 3), payload: payload() })).toThrow('must directly follow');
+  expect(() => history.append({ zxid: z(1, 1), payload: payload() })).toThrow('must directly follow');
   expect(history.last).toBe(z(1, 1));
 });
 

@@ -107,7 +107,10 @@ export class History {
 
   append(entry: Entry): void {
     const { zxid } = entry;
-    invariant(follows(zxid, this.last), 'a history has no holes', { zxid, last: this.last });
+    invariant(follows(zxid, this.last), 'an appended zxid must directly follow the last one', {
+      zxid,
+      last: this.last,
+    });
     this.#entries.push(entry);
     this.#bytes += entry.payload.length;
     this.last = zxid;
@@ -170,7 +173,7 @@ export class History {
       this.base = oldest.zxid;
       this.#bytes -= oldest.payload.length;
       this.#first++;
-      invariant(this.#bytes >= 0, 'a history counts the bytes of its entries');
+      invariant(this.#bytes >= 0, 'the byte count of the in-memory history is never negative');
     }
     if (this.#first < compactAt || this.#first * 2 < this.#entries.length) return;
     this.#entries = this.#entries.slice(this.#first);

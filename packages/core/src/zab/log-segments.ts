@@ -58,7 +58,7 @@ export class LogSegments {
     const retired = this.#retired;
     while (retired.length > 0 && retired[0].highest <= unneeded && retired[0].batch < this.#batch) {
       const { memory } = retired.shift()!;
-      invariant(memory !== this.#current.memory, 'the segment of the open batch is not released');
+      invariant(memory !== this.#current.memory, 'the buffer of the log batch being filled must not be released');
       this.#released?.(memory);
       this.#free.push(memory);
       this.#freeBytes += memory.length;

@@ -79,7 +79,7 @@ export class MemberState {
   established(state: 'leading' | 'following' | 'observing', epoch: number): void {
     const { current } = this.epochs;
     invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });
-    invariant(current === this.epochs.accepted, 'a server that has accepted a later epoch does not serve this one');
+    invariant(current === this.epochs.accepted, 'currentEpoch must equal acceptedEpoch while clients are served');
     this.replacement.established();
     this.stats.established(state, this.now);
   }

@@ -60,7 +60,7 @@ test('a learner leaves a leader that sends a negative history id', () => {
     [packetTypes.newLeader, zxidOf(2, 0)],
   ]);
   expect(follower.halts).toEqual([]);
-  expect(follower.notes.map(({ message }) => message).join()).toContain('history id is negative');
+  expect(follower.notes.map(({ message }) => message).join()).toContain('negative history id');
 });
 
 test('a learner cannot open session 0, which would own every persistent node', () => {

@@ -47,7 +47,7 @@ export class JuteReader {
 
   #take(count: number): number {
     const start = this.at;
-    if (count > this.end - start) throw new ProtocolError('record runs past the end of its frame');
+    if (count > this.end - start) throw new ProtocolError('Jute record runs past the end of its frame');
     this.at = start + count;
     return start;
   }
@@ -85,7 +85,7 @@ export class JuteReader {
     const length = this.int();
     if (length === -1) return -1;
     if (length < 0 || length > this.fieldBytesMax) throw new ProtocolError(`invalid string or buffer length ${length}`);
-    if (length > this.end - this.at) throw new ProtocolError('record runs past the end of its frame');
+    if (length > this.end - this.at) throw new ProtocolError('Jute record runs past the end of its frame');
     return length;
   }
 

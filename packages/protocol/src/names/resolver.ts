@@ -74,7 +74,7 @@ export class NameResolver<T = string> {
       const answer =
         addresses.length > 0
           ? { addresses }
-          : { addresses: known, error: error ?? new Error(`${name} has no address`) };
+          : { addresses: known, error: error ?? new Error(`host name ${name} has no address`) };
       if (answer.addresses.length > 0) this.#remember(name, answer.addresses);
       for (const caller of [...lookup.impatient, ...lookup.waiting]) caller(answer);
     });

@@ -36,7 +36,7 @@ export function parseEnsembleConfig(text: string): EnsembleConfig {
     const trimmed = line.trim();
     if (trimmed === '' || trimmed.startsWith('#') || trimmed.startsWith('!')) continue;
     const equals = trimmed.indexOf('=');
-    if (equals < 0) throw new EnsembleConfigError(`${quoted(trimmed)}: write key=value`);
+    if (equals < 0) throw new EnsembleConfigError(`${quoted(trimmed)} is not a configuration line: write key=value`);
     const key = trimmed.slice(0, equals).trim();
     readEntry(parts, key, trimmed.slice(equals + 1).trim());
   }
@@ -82,7 +82,7 @@ function readEntry(parts: Parts, key: string, value: string): void {
   const kind = key.slice(0, dot);
   if (dot < 0 || (kind !== 'server' && kind !== 'group' && kind !== 'weight')) {
     throw new EnsembleConfigError(
-      `${quoted(key)} has no place here: only server.N, group.N, weight.N and version are allowed`,
+      `${quoted(key)} is not a dynamic configuration key: only server.N, group.N, weight.N and version are allowed`,
     );
   }
   const id = idOf(key.slice(dot + 1), key);
@@ -103,7 +103,7 @@ function addOnce<T>(map: Map<number, T>, id: number, value: T, key: string): voi
 }
 
 const twice = (key: string): EnsembleConfigError =>
-  new EnsembleConfigError(`${quoted(key)} is there twice: remove one of the lines`);
+  new EnsembleConfigError(`${quoted(key)} appears twice in the configuration: remove one of the lines`);
 
 const parseGroup = (key: string, value: string): number[] =>
   splitList(value, ':').map((digits) => idOf(digits.trim(), key));

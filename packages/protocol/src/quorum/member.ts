@@ -79,7 +79,7 @@ function parseAddress(sid: number, part: string): { address: MemberAddress; role
   const pieces = piecesOf(part);
   if (pieces === undefined) {
     throw new EnsembleConfigError(
-      `server.${sid}: ${quoted(part)} has no valid host in front; expected ${memberForm}, an IPv6 address in brackets`,
+      `server.${sid}: ${quoted(part)} does not start with a valid host; expected ${memberForm}, an IPv6 address in brackets`,
     );
   }
   const [host, quorumText, electionText, roleText, ...more] = pieces;

@@ -179,7 +179,10 @@ export function writeNotification(out: JuteWriter, ballot: Ballot & { readonly c
 
 function readStateIndex(r: JuteReader): number {
   const index = r.int();
-  if (index < 0 || index >= electionStates.length) throw new ProtocolError(`unknown election state ${index}`);
+  if (index < 0 || index >= electionStates.length)
+    throw new ProtocolError(
+      `unknown election state ${index} in a peer's vote: expected 0 to ${electionStates.length - 1}`,
+    );
   return index;
 }
 

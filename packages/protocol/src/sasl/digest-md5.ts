@@ -52,7 +52,8 @@ export function digestInitiator(
     if (challenge.length === 0) return new Uint8Array(0);
     const directives = parse(challenge);
     if (expected !== undefined) {
-      if (directives.get('rspauth') !== expected) throw new Error('the server does not know the password');
+      if (directives.get('rspauth') !== expected)
+        throw new Error('wrong DIGEST-MD5 rspauth: the server does not know the password');
       return null;
     }
     const nonce = directives.get('nonce');

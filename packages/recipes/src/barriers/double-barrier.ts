@@ -214,7 +214,7 @@ export class DoubleBarrier {
       const { children } = await this.#zk.children(round.members, { signal: waiter.signal });
       if (!children.includes(own.name)) {
         if (this.#zk.session?.id !== own.session) return null;
-        throw new LostError(own.path, 'deleted', 'its node was deleted while it waited');
+        throw new LostError(own.path, 'deleted', 'the participant node was deleted while it waited');
       }
       const first = inOrder(children, [partySeparator]).slice(0, this.#options.parties);
       if (first.length < this.#options.parties) await waiter.wait();

@@ -40,7 +40,7 @@ export function renameOption<O extends object>(options: O, earlier: keyof O & st
   const value = (options as O | undefined)?.[earlier];
   if (value === undefined) return options;
   if (!Object.is(options[name] ?? value, value))
-    throw new TypeError(`the options ${earlier} and ${name} differ: give only ${name}`);
+    throw new TypeError(`the options ${earlier} and ${name} differ, but are aliases: give only ${name}`);
   return { ...options, [name]: value };
 }
 

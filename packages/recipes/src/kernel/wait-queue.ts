@@ -139,7 +139,7 @@ async function findBlocker(
   const line = inOrder(names, spec.names.bases);
   const mine = line.findIndex(({ name }) => name === own.name);
   if (zk.session?.id !== own.session) return 'gone';
-  if (mine < 0) throw new LostError(own.path, 'deleted', 'its node was deleted while it waited');
+  if (mine < 0) throw new LostError(own.path, 'deleted', 'the contender node was deleted while it waited');
   return { blocker: (spec.blocker ?? predecessor)(line, mine) };
 }
 

@@ -86,7 +86,8 @@ async function play(scenario: Scenario, fault: MatrixFault | null, nth: number):
     checkNothingIsLeft(stage, scenario.staying);
     return { requests: inTheOperation, outcome };
   } catch (error) {
-    if (fault !== null && error instanceof Error) error.message = `at request ${nth}: ${error.message}`;
+    if (fault !== null && error instanceof Error)
+      error.message = `with the fault injected at request ${nth}: ${error.message}`;
     throw error;
   }
 }

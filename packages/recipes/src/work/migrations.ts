@@ -136,7 +136,7 @@ async function missing(zk: Client, dir: string, steps: readonly Recorded[], sign
   const hashes = await hashesIn(zk, dir, signal);
   if (hashes.length > steps.length) {
     throw new ConflictError(
-      `${dir} has ${hashes.length} applied steps, but this program has only ${steps.length}: it is older than the data`,
+      `${dir} has ${hashes.length} applied steps, but this program has only ${steps.length}: the program is older than the data`,
     );
   }
   hashes.forEach((hash, at) => {

@@ -67,5 +67,7 @@ export function fitMixed<K extends Knobs>(knobs: K, forced: readonly string[]): 
   const clash = names.find((name) => forced.includes(name) && knobs[name] !== leftOut[name]);
   if (clash === undefined) return { ...knobs, ...leftOut };
   if (!forced.includes('apache')) return { ...knobs, apache: 0 };
-  throw new TypeError(`simulated Apache members cannot run with ${clash}=${knobs[clash]}; leave out one of the two`);
+  throw new TypeError(
+    `simulated Apache members cannot run with ${clash}=${knobs[clash]}; unset either apache or ${clash}`,
+  );
 }

@@ -257,7 +257,7 @@ function checkOrder(ghost: Ghost, { epoch, leader, initialLast }: Attempt): void
     .uncommittedTo(initialLast)
     .find(({ zxid }) => zxid > settled.initialLast && epochOfZxid(zxid) < before);
   if (back === undefined) return;
-  const facts = `server ${leader} leads epoch ${epoch} with ${hex(back.zxid)}, which the leader of epoch ${before} lacked`;
+  const facts = `server ${leader} leads epoch ${epoch} with transaction ${hex(back.zxid)}, which the leader of epoch ${before} lacked`;
   ghost.fail(13, 'global primary order', facts);
 }
 
@@ -343,8 +343,8 @@ export function checkMonotone(
 ): void {
   if (isDamaged || hasLostData) return;
   if (history.acceptedEpoch >= before.accepted && history.currentEpoch >= before.current) return;
-  const was = `accepted ${before.accepted}, current ${before.current}`;
-  ghost.fail(5, 'epoch files', `server ${sid} had ${was}; now ${history.acceptedEpoch} and ${history.currentEpoch}`);
+  const was = `acceptedEpoch/currentEpoch of server ${sid} decreased from ${before.accepted}/${before.current}`;
+  ghost.fail(5, 'epoch files', `${was} to ${history.acceptedEpoch}/${history.currentEpoch}`);
 }
 
 /** Invariant 6: the leader's history is durable before currentEpoch is. */

@@ -74,10 +74,10 @@ export class HistoryIdChecker {
   #finalized(sid: number, id: number): void {
     if (id <= 0 || id === this.#final) return;
     if (this.#final !== 0)
-      return this.#fail(`server ${sid} has the final history id ${id}, but ${this.#final} was final before`);
+      return this.#fail(`server ${sid} has committed history id ${id}, but ${this.#final} was committed earlier`);
     this.#final = id;
     const isAgreed = [...this.#rounds.values()].some((one) => one.id === id && this.#isQuorum(one.acceptors));
-    if (!isAgreed) this.#fail(`server ${sid} has the final history id ${id}, which no quorum has accepted`);
+    if (!isAgreed) this.#fail(`server ${sid} has committed history id ${id}, which no quorum has accepted`);
   }
 
   #round({ sid, history }: ServerView, epoch: number): Round {
@@ -109,7 +109,9 @@ export class HistoryIdChecker {
     this.#ghost.mark('a leader chooses between two history ids', hasRival);
     if (yielding.has(claims[0].sid) && this.#isQuorum(yielding)) return;
     const facts = claims.map((claim) => `server ${claim.sid} has id ${claim.id} in epoch ${claim.epoch}`).join(', ');
-    this.#fail(`server ${claims[0].sid} chooses history id ${id}, although ${facts}`);
+    this.#fail(
+      `server ${claims[0].sid} chooses history id ${id}, which the ids reported in discovery do not justify: ${facts}`,
+    );
   }
 
   #acknowledged({ id, acceptors }: Round, { sid, history }: ServerView): void {

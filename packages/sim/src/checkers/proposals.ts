@@ -17,7 +17,7 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
     ghost.fail(
       1,
       'unique proposal',
-      `${hex(txn.zxid)} as ${how} by server ${sid} differs from the proposal of leader ${known.leader}`,
+      `transaction ${hex(txn.zxid)} as ${how} by server ${sid} differs from the proposal of leader ${known.leader}`,
     );
     return;
   }

@@ -61,7 +61,11 @@ export function removed(ghost: Ghost, view: ServerView, txns: readonly LoggedTxn
   const first = Math.min(...txns.map(({ zxid }) => zxid).filter((zxid) => zxid > view.history.base));
   const after = view.history.txns.find(({ zxid }) => zxid > first);
   if (after !== undefined) {
-    ghost.fail(17, 'no hole', `server ${view.sid} removed ${hex(first)} but still has ${hex(after.zxid)} on disk`);
+    ghost.fail(
+      17,
+      'no hole',
+      `server ${view.sid} removed zxid ${hex(first)} from its log but kept the later ${hex(after.zxid)}`,
+    );
     return;
   }
   // Ignores commits made after TRUNC was sent: this server's copy was not part of their quorum.

@@ -71,14 +71,14 @@ function checkRead(ghost: Ghost, done: Done): void {
   const proposal = ghost.proposals.get(done.mzxid!);
   const facts = `client ${done.client} reads ${done.op.path} as ${done.value} with mzxid ${hex(done.mzxid!)}`;
   if (proposal === undefined || !ghost.committedHash.has(done.mzxid!)) {
-    ghost.fail(29, 'read exactness', `${facts}, which was not committed`);
+    ghost.fail(29, 'read exactness', `${facts}, but no transaction with that zxid was committed`);
     return;
   }
   const { txn } = readTxnPayload(proposal.payload, 0, proposal.payload.length);
   const isWritten = txn.kind === 'create' || txn.kind === 'setData';
   const value = isWritten && txn.data !== null ? String.fromCharCode(...txn.data) : '';
   if (!isWritten || txn.path !== done.op.path || value !== done.value) {
-    ghost.fail(29, 'read exactness', `${facts}, but that transaction wrote ${value}`);
+    ghost.fail(29, 'read exactness', `${facts}, but the transaction with that zxid wrote ${value}`);
   }
 }
 

@@ -62,7 +62,11 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   const votes = node.process?.machine?.hasVote === true;
   ghost.mark(votes ? 'a lost file is harmless' : 'a lost file costs the vote');
   if (votes && factsOf(view) !== before)
-    ghost.fail(61, 'lost file', `server ${sid} had ${before}; ${path} is ${loss}, and it votes with ${factsOf(view)}`);
+    ghost.fail(
+      61,
+      'lost file',
+      `server ${sid} still votes after ${path} is ${loss}, with ${factsOf(view)} instead of ${before}`,
+    );
   if (votes) view.isDamaged = false;
   return `${node.name} restarts, and ${path} is ${loss}`;
 }

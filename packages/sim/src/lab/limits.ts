@@ -25,9 +25,11 @@ export function checkSize(text: string): void {
   const refuse = (problem: string): never => {
     throw new ScenarioError(0, `"${text.length > 40 ? `${text.slice(0, 40)}…` : text}": ${problem}`);
   };
-  if (text.length > labLimits.statement) refuse(`a statement has at most ${labLimits.statement} characters`);
+  if (text.length > labLimits.statement)
+    refuse(`in a scenario, a statement has at most ${labLimits.statement} characters`);
   const numbers = text.replace(/\bseed=\d{1,15}\b|\bcounterMax=\d+|\bput \S+/g, '').match(/\d+/g) ?? [];
-  if (numbers.some((number) => Number(number) > labLimits.number)) refuse(`a number is at most ${labLimits.number}`);
+  if (numbers.some((number) => Number(number) > labLimits.number))
+    refuse(`in a scenario, a number is at most ${labLimits.number}`);
   const [, count, bytes] = /(?:puts|creates) (\d+) of (\d+) bytes/.exec(text) ?? [];
   if (Number(count) * Number(bytes) > labLimits.bytes) refuse(`a statement writes at most ${labLimits.bytes} bytes`);
   const [, writes] = /\bold [A-I] (\d+)/.exec(text) ?? [];

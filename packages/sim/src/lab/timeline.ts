@@ -116,7 +116,7 @@ export class Timeline {
     commandOf(text, 0);
     const action = actionOf(text);
     if (/^(connect|twin) /.test(action ?? '') && this.stage.requests.size >= labLimits.clients)
-      throw new ScenarioError(0, `a run has at most ${labLimits.clients} clients`);
+      throw new ScenarioError(0, `cannot add a client: a run has at most ${labLimits.clients} clients`);
     if (this.state.violation !== undefined) return this.state.violation;
     const room = stepPattern.test(text) ? 0 : stepRoom;
     if (this.head >= labLimits.moments || this.#characters + text.length + room > labLimits.scenario)

@@ -97,7 +97,7 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Featur
     const found = describeTxn(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
     const expected = performed(model, request, txn, features);
     if (expected === found) continue;
-    const facts = `${hex(zxid)} is "${found}"; ${request.client.user} asked ${describeRequest(request.asked.question)}`;
+    const facts = `transaction ${hex(zxid)} is "${found}"; ${request.client.user} requested ${describeRequest(request.asked.question)}`;
     ghost.fail(36, 'requests', `${facts}; the model expects "${expected}"`);
     break;
   }
@@ -146,7 +146,7 @@ function performed(model: TreeModel, { client, asked }: Requested, txn: Txn, { t
   let outcomes: Outcome[];
   if (question.kind === 'multi') outcomes = model.writeAll(question.parts, asker, found);
   else if (question.kind === 'create' || 'version' in question) outcomes = [model.write(question, asker, found[0])];
-  else throw new Error(`${question.kind} is not a write`);
+  else throw new Error(`a transaction was committed for a ${question.kind} request, which is not a write`);
   if (outcomes.some(({ error }) => error !== 0)) return outcomes.map(({ error }) => `error ${error}`).join(', ');
   if (txnBytes(question) <= txnBytesMax) return outcomes.map(({ path }) => path).join(', ');
   model.undo();
@@ -255,7 +255,7 @@ function checkAnswer(ghost: Ghost, model: TreeModel, { user }: ModelClient, answ
   const found = error === 0 ? describeReply(node, answer) : `error ${error}`;
   if (found === expected) return;
   const facts = `${user} sent ${describeRequest(question)} and received ${found} at ${hex(zxid)}`;
-  ghost.fail(29, 'read exactness', `${facts}; the model has ${expected}`);
+  ghost.fail(29, 'read exactness', `${facts}; the reference model expects ${expected}`);
 }
 
 function describe(node: ModelNode | undefined): string {

@@ -107,7 +107,8 @@ function readBack(
   }
   for (const { path, value } of expected) {
     const found = valueIn(reader, path);
-    if (found !== value) ghost.fail(16, 'committed durability', `${path} should be ${value}, but is ${found}`);
+    if (found !== value)
+      ghost.fail(16, 'committed durability', `after the run, node ${path} should be ${value}, but is ${found}`);
   }
   checkMultis(ghost, multis, (path) => valueIn(reader, path));
 }

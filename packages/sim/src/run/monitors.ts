@@ -38,7 +38,11 @@ export class Monitors {
     const isDue = knobs.apache === 0 && knobs.reconfigs === 0 && members.length > 1;
     scheduler.endStalls?.();
     if (isDue && !this.#cluster.runUntil(() => lacking() === undefined, waitMsMax))
-      auditor.ghost.fail(54, 'history id', `server ${lacking()} has no final history id on disk after ${waitMsMax} ms`);
+      auditor.ghost.fail(
+        54,
+        'history id',
+        `server ${lacking()} has no committed history id on disk after ${waitMsMax} ms`,
+      );
     for (const view of views) this.#historyId.checkDisk(view);
   }
 }

@@ -22,7 +22,7 @@ export function readBoot(text: string, line: number, base: Knobs): Boot | undefi
     /^(boot|cluster) ((?:[A-I] ?)+)(?: ?observers ((?:[A-I] ?)+))?(?: ?joiners ((?:[A-I] ?)+))?(?: ?with (.+))?$/.exec(
       text,
     );
-  if (match === null) throw new ScenarioError(line, `"${text}": write ${bootUsage}`);
+  if (match === null) throw new ScenarioError(line, `"${text}" is not a valid boot statement: write ${bootUsage}`);
   const [, verb, voterNames, observerNames = '', joinerNames = '', settingsText = ''] = match;
   const voters = voterNames.replace(/ /g, '');
   const observers = observerNames.replace(/ /g, '');
@@ -35,7 +35,10 @@ export function readBoot(text: string, line: number, base: Knobs): Boot | undefi
     );
   const { knobs, settings, seed } = readSettings(settingsText, line, base);
   if (knobs.apache >= 2 ** all.length)
-    throw new ScenarioError(line, `apache=${knobs.apache} names a server that is not there (1 is A, 2 is B, 4 is C)`);
+    throw new ScenarioError(
+      line,
+      `apache=${knobs.apache} names a server that is not booted (bit mask: 1 is A, 2 is B, 4 is C)`,
+    );
   if (knobs.apache > 0 && (joiners !== '' || settings.reconfigEnabled === true))
     throw new ScenarioError(line, 'simulated Apache members cannot be reconfigured; leave out joiners and reconfig=1');
   return {

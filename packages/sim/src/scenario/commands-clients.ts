@@ -96,7 +96,7 @@ export const clientCommands: readonly Command[] = [
       const { sid } = stage.node(at!);
       const timeoutMs = ms === undefined ? 100 * stage.cluster.knobs.tickMs : msOf(ms);
       const key = name ?? `@${at}`;
-      if (stage.clients.has(key)) throw new Unmet(`there is a session ${key} already`);
+      if (stage.clients.has(key)) throw new Unmet(`there is a session ${key} already: choose another name`);
       const client = stage.connect(key, [sid], timeoutMs);
       stage.until(
         () => client.isConnected,
@@ -180,7 +180,7 @@ export const clientCommands: readonly Command[] = [
         const op: ClientOp = { kind: 'create', path, value: '', ...(isEphemeral && { ephemeral: true }) };
         const done = stage.wait(stage.ask(`create ${i}`, clientOf(stage, words), op));
         if (done.outcome !== 'ok')
-          throw new Unmet(`create number ${i} failed: outcome ${done.outcome}, error code ${done.error}`);
+          throw new Unmet(`creating node number ${i} failed: outcome ${done.outcome}, error code ${done.error}`);
       }
     },
   },

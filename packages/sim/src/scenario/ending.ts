@@ -68,7 +68,7 @@ function checkClients(stage: Stage): void {
     const read = reader.history.findLast((done) => done.op.path === path);
     const found = read?.outcome === 'ok' ? (read.value ?? null) : null;
     if (read !== undefined && read.outcome !== 'unknown' && found === value) continue;
-    ghost.fail(16, 'committed durability', `${path} should be ${value}, but is ${found}`);
+    ghost.fail(16, 'committed durability', `after the scenario, node ${path} should be ${value}, but is ${found}`);
   }
   stage.checked();
 }

@@ -141,7 +141,7 @@ export const expectCommands: readonly Command[] = [
     `(?<how>answered|unanswered|lost|refused) ${operationPattern}`,
     (stage, { how, op }) => {
       const asked = stage.asked.get(op!);
-      if (asked === undefined) throw new Unmet(`no client has sent "${op}"`);
+      if (asked === undefined) throw new Unmet(`cannot check the outcome: no client has sent "${op}"`);
       const outcome = asked.done?.outcome;
       return outcome === { answered: 'ok', lost: 'unknown', refused: 'refused', unanswered: undefined }[how!];
     },

@@ -88,7 +88,7 @@ export class Stage {
 
   node(name: string): SimNode {
     const node = this.cluster.nodes.get(sidOfName(name));
-    if (node === undefined) throw new Unmet(`there is no server ${name}`);
+    if (node === undefined) throw new Unmet(`there is no server ${name} in this scenario`);
     return node;
   }
 
@@ -185,7 +185,8 @@ export class Stage {
     const key = who ?? 'any';
     const known = this.clients.get(key);
     if (known !== undefined) return known;
-    if (who?.startsWith('@') !== true && who !== undefined) throw new Unmet(`there is no session ${who}`);
+    if (who?.startsWith('@') !== true && who !== undefined)
+      throw new Unmet(`there is no session ${who}: open it with "connect" first`);
     const servers = who === undefined ? [...this.cluster.nodes.keys()] : [this.node(who.slice(1)).sid];
     return this.connect(key, servers, 100 * this.cluster.knobs.tickMs);
   }

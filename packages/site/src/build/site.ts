@@ -56,7 +56,9 @@ export function writeSite(files: Files, directory: string): void {
   const isForeign =
     existsSync(directory) && readdirSync(directory).length > 0 && !isFile(directory, 'assets/search.zh-CN.js');
   if (isForeign)
-    throw new SiteError(`${directory} holds other files, which would be removed: name a new or empty directory`);
+    throw new SiteError(
+      `${directory} holds other files than a built site, and the build would delete them: name a new or empty directory`,
+    );
   rmSync(directory, { recursive: true, force: true });
   for (const [path, content] of files) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });

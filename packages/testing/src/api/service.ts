@@ -167,7 +167,7 @@ export abstract class TestService implements AsyncDisposable {
     for (const engine of this.#engines) {
       const { tree } = engine.inspect().state;
       const node = tree.find(path);
-      if (node < 0) throw new Error(`${path} does not exist`);
+      if (node < 0) throw new Error(`cannot set the sequence counter: node ${path} does not exist`);
       tree.setCreates(node, next, tree.pzxid(node));
       tree.digest.settle();
     }
@@ -194,7 +194,7 @@ export abstract class TestService implements AsyncDisposable {
     world.network.heal();
     for (const server of world.servers) server.resume();
     for (const client of world.clients.keys()) void client.close();
-    await world.time.until(() => world.clients.size === 0, closingMsMax, 'clients that close').catch(() => undefined);
+    await world.time.until(() => world.clients.size === 0, closingMsMax, 'the clients to close').catch(() => undefined);
   }
 
   /** Stops all servers and closes the clients of this test. Reports sessions that were still open, see `leaks`. */

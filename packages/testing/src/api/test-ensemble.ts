@@ -151,7 +151,7 @@ export class TestEnsemble extends TestService {
       const up = this.members.filter(({ isUp }) => isUp);
       return up.length > 0 && up.every((each) => each.isServing && each.lastZxid === up[0].lastZxid);
     };
-    await this.world.time.until(isSame, milliseconds(within), 'servers with the same data');
+    await this.world.time.until(isSame, milliseconds(within), 'all servers to have the same data');
   }
 
   /** Returns the member that a client is connected to. */
@@ -173,7 +173,7 @@ export class TestEnsemble extends TestService {
       typeof each === 'number' || each instanceof TestMember;
     const servers = groups.map((group) => group.filter(isServer).map((each) => this.member(each).id));
     const rest = this.members.map(({ id }) => id).filter((id) => !servers.flat().includes(id));
-    if (this.#peers === undefined) throw new Error("a partition needs storage: 'memory'");
+    if (this.#peers === undefined) throw new Error("a network partition needs storage: 'memory'");
     this.#peers.partition([...servers, rest]);
     this.world.network.heal();
     groups.forEach((group, at) => {

@@ -185,7 +185,7 @@ export class World {
 
   expire(ref: ClientRef): void {
     const session = typeof ref === 'bigint' ? ref : ref.session?.id;
-    if (session === undefined) throw new Error('the client has no session');
+    if (session === undefined) throw new Error('cannot expire the session: the client has no session');
     if (!this.servers.some((server) => server.expire(session)))
       throw new Error(`no server can expire session 0x${session.toString(16)}: it has ended, or there is no leader`);
   }

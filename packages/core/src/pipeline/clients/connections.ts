@@ -48,7 +48,7 @@ export class Connections {
 
   opened(input: Of<'opened'>): void {
     const { connection: id, link, now, wall } = input;
-    invariant(!this.#byId.has(id), 'the number of a connection is reused only after it was closed', { id });
+    invariant(!this.#byId.has(id), 'a new connection must not reuse the id of an open one', { id });
     this.#byId.set(id, new Connection(id, link, input, now, wall));
   }
 

@@ -162,7 +162,7 @@ export class Sessions {
     const { sessions, locals } = this.#ctx;
     const { proposals, learner } = this.#parts;
     const { id, timeoutMs } = session;
-    invariant(session.scope === 'local', 'a session is upgraded once');
+    invariant(session.scope === 'local', 'only a local session can be upgraded to a global one');
     session.scope = 'upgrading';
     if (proposals === undefined) return learner.open(connection, session, 'upgrade');
     locals.remove(id);

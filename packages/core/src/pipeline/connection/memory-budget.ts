@@ -21,7 +21,7 @@ class ByteCounts {
     this.total += bytes - before;
     if (bytes === 0) this.byConnection.delete(connection);
     else this.byConnection.set(connection, bytes);
-    invariant(this.byConnection.size > 0 || this.total === 0, 'the total is the sum over the connections');
+    invariant(this.byConnection.size > 0 || this.total === 0, 'no memory is charged once no connection holds any');
   }
 }
 

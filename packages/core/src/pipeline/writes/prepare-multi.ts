@@ -61,7 +61,8 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
     body.at = starts[i];
     const prepared = withoutRules(prepareSingle(ctx, by, asked[i], body));
     // A malformed operation fails the whole multi, without per-operation results.
-    if (prepared === errorCodes.MarshallingError) throw new ProtocolError('a part of the multi is malformed');
+    if (prepared === errorCodes.MarshallingError)
+      throw new ProtocolError('an operation in the multi cannot be decoded');
     if (typeof prepared === 'number') {
       failed = true;
       ctx.outstanding.rollBack();
@@ -117,7 +118,7 @@ export function findParts(body: JuteReader): Parts {
 // A null path, a null ACL or unknown create flags fail the whole multi, not just the one operation.
 
 function skipPath(body: JuteReader): void {
-  if (body.skipField() < 0) throw new ProtocolError('a part of the multi has no path');
+  if (body.skipField() < 0) throw new ProtocolError('an operation in the multi has no path');
 }
 
 function skipPathVersion(body: JuteReader, opcode: number): number {
@@ -152,7 +153,7 @@ function skipNode(body: JuteReader): { readonly flags: number; readonly hasAcl: 
 function skipCreate(body: JuteReader, opcode: number): number {
   const { flags, hasAcl } = skipNode(body);
   if (flags < 0 || flags >= createModes.ttl) throw new ProtocolError(`create flags ${flags} cannot be part of a multi`);
-  if (!hasAcl) throw new ProtocolError('a create of the multi has no list of ACLs');
+  if (!hasAcl) throw new ProtocolError('a create operation in the multi has a null ACL list');
   return flags === createModes.container ? opcodes.createContainer : opcode;
 }
 

@@ -31,7 +31,7 @@ export class WriteQueue {
   }
 
   shift(): void {
-    invariant(this.length > 0, 'a write leaves the queue once');
+    invariant(this.length > 0, 'a write cannot be removed from an empty queue');
     this.bytes -= this.head!.bytes;
     // Clear the slot, or the queue would retain up to a thousand finished writes, possibly a gigabyte.
     this.#writes[this.#first++] = undefined;

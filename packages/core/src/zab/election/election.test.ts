@@ -97,8 +97,8 @@ test('a vote for or from a non-member is ignored, with one warning per sender', 
     election.receive(9, looks(9, 900), now);
   }
   expect(notes).toEqual([
-    'server 2 votes for server 7, which is not a voter here: the server lines of the two may differ',
-    'server 9 is in no configuration here: the server lines of the two may differ; a line server.9 may be missing',
+    'server 2 votes for server 7, which is not a voter in the local configuration: the two servers may have different server.N lines',
+    'server 9 sent a vote but is not in the local configuration: a line server.9 may be missing',
   ]);
   expect(decided).toEqual([]);
 });

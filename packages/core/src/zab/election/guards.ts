@@ -35,7 +35,7 @@ export interface GuardsOptions {
 export class Guards {
   readonly #o: GuardsOptions;
   readonly #known: MemberState;
-  /** The last notification of each sender since this server had a quorum. */
+  /** Each sender's latest election notification, received since this server was last part of a quorum. */
   readonly #lastReceived = new Map<number, Notification>();
   readonly #loggedAt = new Map<Obstacle['kind'], number>();
   /** The current epoch at startup, if the server started without a vote. Synchronization raises it. */
@@ -156,7 +156,7 @@ export class Guards {
     const isUp = (sid: number): boolean => this.#lastReceived.has(sid) || this.#o.isConnected(sid);
     if (missing.some(isUp)) return `no matching list of voters has come from ${serverList(missing.filter(isUp))}`;
     if (!quorums.isQuorum((sid) => !missing.includes(sid)))
-      return `the waiting voters are no quorum (missing: ${serverList(missing)})`;
+      return `the waiting voters form no quorum (missing: ${serverList(missing)})`;
     const unasked = quorums.committed.observers.filter((sid) => isUp(sid) && !emptyObservers.includes(sid));
     if (unasked.length === 0) return undefined;
     return `an observer may have data: name ${serverList(unasked)} with --server or --admin too`;

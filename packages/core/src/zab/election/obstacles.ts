@@ -18,7 +18,7 @@ export const serverList = (sids: readonly number[]): string =>
 const restoreVote = '`corral doctor --data-dir <dataDir> --data-log-dir <dataLogDir> --restore-vote`';
 
 const acceptLoss =
-  'Start every member that has intact data. If they are no quorum, stop this server, run ' +
+  'Start every member that has intact data. If they form no quorum, stop this server, run ' +
   `${restoreVote} and start it again; committed transactions may be lost, so compare the members with --dry-run first`;
 
 const causes: Readonly<Record<NoVoteCause, readonly [cause: string, repair: string]>> = {

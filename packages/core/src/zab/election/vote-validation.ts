@@ -10,7 +10,7 @@ import type { ReceivedVote } from './vote.ts';
 const roundStepMax = 2 ** 32;
 export const roundMax = 2 ** 52;
 /** Suffix of warnings about a configuration mismatch. */
-const differ = ': the server lines of the two may differ';
+const differ = ': the two servers may have different server.N lines';
 /** Limit on tracked senders, whose ids may be forged. */
 export const sendersMax = 64;
 
@@ -34,7 +34,10 @@ export class VoteValidator {
     const { state, leader, zxid, round, peerEpoch, version } = notification;
     if (leader === undefined || zxid === undefined) return undefined;
     if (!this.#quorums().isVoter(leader)) {
-      this.noteOnce(from, `server ${from} votes for server ${leader}, which is not a voter here${differ}`);
+      this.noteOnce(
+        from,
+        `server ${from} votes for server ${leader}, which is not a voter in the local configuration${differ}`,
+      );
       return undefined;
     }
     return { state, leader, zxid, round, peerEpoch: peerEpoch ?? ballotNone, version };
@@ -43,7 +46,10 @@ export class VoteValidator {
   /** Rejects an election round so far ahead of this server's round (`own`) that the counter could overflow. */
   isPlausible(from: number, round: number, own: number): boolean {
     if (round <= own + roundStepMax && round <= roundMax) return true;
-    this.noteOnce(from, `server ${from} claims election round ${round}, far from ${own}: its vote is ignored`);
+    this.noteOnce(
+      from,
+      `server ${from} claims election round ${round}, too far above the local round ${own}: its vote is ignored`,
+    );
     return false;
   }
 
@@ -51,7 +57,10 @@ export class VoteValidator {
   isMember(from: number): boolean {
     const isMember = this.#quorums().knows(from);
     if (!isMember)
-      this.noteOnce(from, `server ${from} is in no configuration here${differ}; a line server.${from} may be missing`);
+      this.noteOnce(
+        from,
+        `server ${from} sent a vote but is not in the local configuration: a line server.${from} may be missing`,
+      );
     return isMember;
   }
 

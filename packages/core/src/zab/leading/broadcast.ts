@@ -303,7 +303,7 @@ export class Broadcast implements Ordering {
   joins(learner: LearnerProgress): void {
     const { history } = this.#known;
     const { cursor } = learner;
-    invariant(cursor >= history.base, 'a learner that joins has missed nothing', { cursor, base: history.base });
+    invariant(cursor >= history.base, 'a new learner needs no evicted proposal', { cursor, base: history.base });
     this.flushStreams();
     if (learner.isObserver) return;
     for (let i = history.indexAfter(learner.cursor); i < history.length; i++) {

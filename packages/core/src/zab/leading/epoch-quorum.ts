@@ -55,7 +55,7 @@ export class Discovery {
 
   /** Counts a member's first ACKEPOCH for this epoch. True if it completes the quorum. */
   ackEpoch(sid: number): boolean {
-    invariant(this.epoch !== undefined, 'an epoch is chosen before it is promised', { sid });
+    invariant(this.epoch !== undefined, 'the new epoch is chosen before any ACKEPOCH counts', { sid });
     if (this.isPromised) return false;
     this.#promises.add(sid);
     this.isPromised = this.#isQuorum((candidate) => this.#promises.has(candidate));

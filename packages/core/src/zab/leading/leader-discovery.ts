@@ -117,7 +117,7 @@ export class LeaderDiscovery {
   }
 
   #usedUp(): void {
-    this.#known.note('error', 'no epoch is left: the epoch files of all members have to be set back', {
+    this.#known.note('error', 'no epoch is left: lower acceptedEpoch and currentEpoch on all members', {
       last: epochMax,
     });
     this.#parts.term.leave(`no epoch is left: the maximum ${epochMax} is already accepted`);
@@ -148,7 +148,7 @@ export class LeaderDiscovery {
 
   ackEpoch(learner: LearnerProgress, packet: QuorumPacket): void {
     if (learner.hasHigherEpoch) throw new ProtocolError('ACKEPOCH from a learner that has accepted a higher epoch');
-    if (learner.state !== 'informed') throw new ProtocolError(`unexpected ACKEPOCH (${learner.state})`);
+    if (learner.state !== 'informed') throw new ProtocolError(`unexpected ACKEPOCH in learner state ${learner.state}`);
     const current = readAckEpoch(packet.data);
     const { epochs, quorums } = this.#known;
     const { identity } = this.#parts;

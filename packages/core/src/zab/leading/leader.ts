@@ -197,7 +197,7 @@ export class Leader implements Role, Leading {
     const { now, options } = this.known;
     const isGreeting = packet.type === packetTypes.followerInfo || packet.type === packetTypes.observerInfo;
     if (learner.state === 'waiting' || (learner.state === 'greeting') !== isGreeting)
-      throw new ProtocolError(`unexpected ${packetNames.get(packet.type) ?? packet.type} (${learner.state})`);
+      throw new ProtocolError(`unexpected ${packetNames.get(packet.type) ?? packet.type} in state ${learner.state}`);
     this.#admission.received(learner);
     learner.deadline = now + (learner.isForwarded && learner.hasHistory ? options.syncLimitMs : options.initLimitMs);
     Leader.#handlers.get(packet.type)?.(this, learner, packet);

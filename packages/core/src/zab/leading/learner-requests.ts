@@ -54,7 +54,7 @@ export class LearnerRequests {
   /** Handles REVALIDATE: a client wants to resume its session on this learner. */
   revalidate(learner: LearnerProgress, { data }: QuorumPacket, broadcast: Broadcast | undefined): void {
     if (!this.#leading.isServing || broadcast === undefined)
-      throw new ProtocolError('REVALIDATE before the leader is established');
+      throw new ProtocolError('a learner sent REVALIDATE before the leader is established');
     const { known, app } = this.#parts;
     const { session, timeoutMs } = readRevalidateRequest(data);
     known.stats.revalidations++;
@@ -68,7 +68,7 @@ export class LearnerRequests {
 
   /** Handles a learner's report of a digest mismatch, sent just before it disconnects. */
   differs(learner: LearnerProgress, zxid: Zxid): void {
-    if (learner.state !== 'serving') throw new ProtocolError('digest mismatch reported before UPTODATE');
+    if (learner.state !== 'serving') throw new ProtocolError('a learner reported a digest mismatch before UPTODATE');
     const what = `learner ${learner.sid} reports a digest mismatch with this leader`;
     const { known, divergence, term } = this.#parts;
     const facts = { sid: learner.sid, zxid: formatZxid(zxid) };

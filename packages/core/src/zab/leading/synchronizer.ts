@@ -87,7 +87,7 @@ export class Synchronizer {
   }
 
   synchronize(learner: LearnerProgress): void {
-    invariant(learner.state === 'acknowledged', 'a learner promises the epoch before it gets the history');
+    invariant(learner.state === 'acknowledged', 'a learner must send ACKEPOCH before it is synchronized');
     const { app } = this.#parts;
     if (this.dropIfIncompatible(learner)) return;
     this.#updateRoster();

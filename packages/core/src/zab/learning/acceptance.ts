@@ -63,7 +63,7 @@ export class Acceptance {
     const { history } = this.#known;
     const { last } = history;
     if (!follows(zxid, last))
-      throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow ${formatZxid(last)}`);
+      throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow the last zxid ${formatZxid(last)}`);
     const config = app.check(zxid, data);
     const before = config && newestConfigIn(history, app);
     // Activate the preceding configuration only if our history has it: the tree may show one known only from elections.

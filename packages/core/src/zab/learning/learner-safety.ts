@@ -21,11 +21,13 @@ const epochsMissedMax = 65_536;
  * @throws ProtocolError
  */
 export function checkAnnounced({ epochs: { accepted, current } }: MemberState, epoch: Epoch): void {
-  if (epoch < accepted) throw new ProtocolError(`epoch ${epoch} is below the accepted epoch ${accepted}`);
+  if (epoch < accepted)
+    throw new ProtocolError(`the leader's epoch ${epoch} is below this server's acceptedEpoch ${accepted}`);
   const isNear = epoch <= Math.max(accepted + epochStepMax, current + epochsMissedMax);
   if (isNear || (current === 0 && accepted === 0)) return;
   throw new ProtocolError(
-    `epoch ${epoch} is too far above the current epoch ${current}: if it is genuine, move the directory version-2 away`,
+    `the leader's epoch ${epoch} is too far above this server's currentEpoch ${current} (limit: ${epochsMissedMax} ahead). ` +
+      'If that leader is legitimate, stop this server, move the directory version-2 away, and restart it empty',
   );
 }
 

@@ -100,7 +100,7 @@ export class Synchronization {
   /** Handles a historyId packet, which proposes or commits the leader's id, or rejects this server's. */
   receiveHistoryId({ zxid: number, data }: QuorumPacket, isServing: boolean): void {
     const { identity } = this.#parts;
-    if (number < 0) throw new ProtocolError('the history id is negative');
+    if (number < 0) throw new ProtocolError('the leader sent a negative history id');
     const status = data?.[0];
     this.isLeaderRejected = status === historyIdStatus.refused || identity.contradicts(number);
     if (this.isLeaderRejected) identity.leaveForeignLeader(this.#leader, number, status === historyIdStatus.refused);
@@ -110,7 +110,8 @@ export class Synchronization {
 
   receiveRoster({ data }: QuorumPacket): void {
     const record = data === null ? undefined : parseRoster(data);
-    if (record === undefined || this.kind === 'none') throw new ProtocolError('a roster is malformed or out of order');
+    if (record === undefined || this.kind === 'none')
+      throw new ProtocolError('the roster packet from the leader is malformed, or came before DIFF, TRUNC or SNAP');
     this.#hasRoster = true;
     this.#parts.roster.adopt(record);
   }
@@ -118,7 +119,8 @@ export class Synchronization {
   /** Handles NEWLEADER. Calls `entered` once the history and currentEpoch are durable. */
   newLeader({ zxid, data }: QuorumPacket, epoch: Epoch, entered: () => void): void {
     if (this.kind === 'none') throw new ProtocolError('NEWLEADER before DIFF, TRUNC or SNAP');
-    if (epochOf(zxid) !== epoch) throw new ProtocolError(`NEWLEADER of epoch ${epochOf(zxid)}, expected ${epoch}`);
+    if (epochOf(zxid) !== epoch)
+      throw new ProtocolError(`NEWLEADER has epoch ${epochOf(zxid)}, but LEADERINFO announced ${epoch}`);
     this.isLeaderRejected = !this.#hasRoster && this.#parts.app.hasAccessRules;
     if (this.isLeaderRejected)
       throw new ProtocolError('the leader is an Apache server and would ignore the access rules');

@@ -140,7 +140,8 @@ export class ElectionWorld implements Surroundings {
   until(isTrue: () => boolean, limitMs = 10_000): number {
     const start = this.now;
     while (!isTrue()) {
-      if (this.now - start > limitMs || !this.#step()) throw new Error(`after ${this.now - start} ms: ${this.story}`);
+      if (this.now - start > limitMs || !this.#step())
+        throw new Error(`the election did not reach the expected state after ${this.now - start} ms: ${this.story}`);
     }
     return this.now - start;
   }

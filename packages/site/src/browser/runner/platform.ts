@@ -20,7 +20,10 @@ export const pagePlatform: Platform = {
     const isOwn = (key: string): boolean =>
       isMemberLine(key) || ['standaloneEnabled', 'peerType', 'clientPort'].includes(key);
     const changed = Object.keys(settings).filter((key) => !isOwn(key) && settings[key] !== testSettings[key]);
-    if (changed.length > 0) throw new Error(`servers in a page cannot change ${changed.join(', ')}: run this on Node`);
+    if (changed.length > 0)
+      throw new Error(
+        `servers that run in the browser cannot change the settings ${changed.join(', ')}: run this on Node`,
+      );
     const isMember = Object.keys(settings).some(isMemberLine);
     return { replica: replicaOptions(sid, startedAt), ensemble: isMember ? ensembleOptions(sid, settings) : undefined };
   },

@@ -34,7 +34,10 @@ async function run(source: string): Promise<void> {
   const modules = new Map(Object.entries(await startModules()));
   const require = (name: string): object => {
     const found = modules.get(name);
-    if (found === undefined) throw new Error(`a page has no ${name}, only ${[...modules.keys()].join(', ')}`);
+    if (found === undefined)
+      throw new Error(
+        `cannot import ${name} in the browser; the available modules are ${[...modules.keys()].join(', ')}`,
+      );
     return found;
   };
   // oxlint-disable-next-line typescript/no-implied-eval -- running the reader's code is the job of this worker
