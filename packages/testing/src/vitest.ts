@@ -11,7 +11,7 @@ import { startEnsemble, startServer } from './api/start.ts';
 import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
 import type { ServerOptions, TestServer } from './api/test-server.ts';
 
-/** Fixtures of `test`. */
+/** The fixtures that this package's `test` function offers to vitest tests. */
 export interface CorralFixtures {
   /** Options of `server`. Change them with `test.override({ serverOptions: … })`. */
   serverOptions: ServerOptions;

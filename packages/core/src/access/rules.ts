@@ -37,7 +37,7 @@ export class AccessRules {
   /** Each caller's roles, cached by identity list. That is safe because the lists are immutable. */
   readonly #callers = new WeakMap<readonly Identity[], Caller>();
 
-  /** Returns undefined when the data is no valid document. */
+  /** Parses an access rules document; undefined if `data` is not a valid one. */
   static from(data: Uint8Array | null, origin?: 'stored'): AccessRules | undefined {
     try {
       return data === null ? undefined : new AccessRules(parseAccess(data, origin));

@@ -67,7 +67,7 @@ interface AddressRange {
   readonly bits: number;
 }
 
-/** `address` or `address/bits`; undefined when it is neither. */
+/** Parses `address` or `address/bits`; undefined for any other text. */
 export function parseRange(text: string): AddressRange | undefined {
   const [address, bitsText, ...rest] = text.split('/');
   const bytes = parseAddress(address);
@@ -96,7 +96,7 @@ export class IpRanges {
   /** Permissions by address size and prefix length, then by prefix. */
   readonly #byLength = new Map<number, Map<string, number>>();
 
-  /** Ignores an invalid range. */
+  /** Grants `perms` to an IP address or CIDR range. An invalid range is ignored. */
   add(range: string, perms: number): void {
     const parsed = parseRange(range);
     if (parsed === undefined) return;

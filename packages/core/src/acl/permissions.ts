@@ -142,7 +142,7 @@ export class Permissions {
 
   #expand(entry: Acl, proven: readonly Identity[]): readonly Acl[] | undefined {
     const { scheme, id } = entry.id;
-    // Some clients send null instead of the empty id of `auth`; it is ignored.
+    // The id of an `auth` ACL entry is ignored, so accept the null that some clients send instead of an empty string.
     if (scheme === null || (id === null && scheme !== 'auth')) return undefined;
     if (scheme === 'world') return id === 'anyone' ? [entry] : undefined;
     if (scheme !== 'auth' && id !== null) return this.#schemes.get(scheme)?.isValidId(id) ? [entry] : undefined;
@@ -169,7 +169,7 @@ function withoutDuplicates(acl: readonly Acl[]): readonly Acl[] {
   let ids = new Set<string | null>();
   seen.set(kindOf(kind), ids);
   return acl.filter((entry) => {
-    // Consecutive entries usually share permissions and scheme, which saves the lookup.
+    // Consecutive ACL entries usually share permissions and scheme, so reuse the previous entry's lookup.
     if (entry.perms !== kind.perms || entry.id.scheme !== kind.id.scheme) {
       kind = entry;
       const known = seen.get(kindOf(kind));

@@ -5,7 +5,7 @@ import { decodeText, encodeText, sameSecret } from '@corral/protocol';
 import { base64 } from './base64.ts';
 import { IpRanges, inRange, parseRange } from './ip-address.ts';
 
-/** One of the identities of a connection. */
+/** An identity that a client connection has authenticated as: a scheme and an id. */
 export interface Identity {
   readonly scheme: string;
   readonly id: string;

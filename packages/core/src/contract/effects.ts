@@ -9,14 +9,17 @@ import type { Probe } from './probe.ts';
 
 export type { RecoveryTarget } from '../log/recovery.ts';
 
-/** A transaction as Zab knows it. */
+/** A transaction as Zab sees it: a zxid and an opaque payload. */
 export interface Entry {
   readonly zxid: Zxid;
   /** Header, body and digest, as in a PROPOSAL and in a log record. Never changed. */
   readonly payload: Uint8Array;
 }
 
-/** Sequence number of a disk operation. Network sends pass the last completed one, to show what they may rely on. */
+/**
+ * Sequence number of a disk operation. Each network send names the last completed one, so that the simulator can check
+ * that nothing is acknowledged before it is durable.
+ */
 export type DiskOp = number;
 
 /** The host's side of one client connection. */
@@ -107,7 +110,7 @@ export interface EnsembleHost extends Host {
   wakeAt(now: number): void;
   /** Durably replaces an epoch file, including its directory entry. */
   writeEpoch(op: DiskOp, file: EpochFile, value: number): void;
-  /** Durably replaces the roster file (see zab/roster.ts). */
+  /** Durably replaces the roster file, which lists the members that run Corral and holds the session password key. */
   writeRoster(op: DiskOp, text: string): void;
   /** Removes the transactions after `zxid` from the disk, with `truncateHistory`. */
   truncate(op: DiskOp, zxid: Zxid): void;
@@ -150,7 +153,7 @@ export interface Moment {
 }
 
 type WithoutMoment<T> = T extends Moment ? Omit<T, keyof Moment> : never;
-/** An input without the time, which is added when it is handled. */
+/** An input event without its timestamps, which are added when it is fed to the core. */
 export type InputBody = WithoutMoment<Input>;
 
 /** Error message for a reentrant call of `step`. */
@@ -193,7 +196,7 @@ export type Input =
       readonly start: number;
       readonly end: number;
     })
-  /** The send backlog of a link is empty. That proves that the client is alive, unless `hadToWait` is false. */
+  /** A client's send backlog has emptied. If `hadToWait`, the client has read from its socket, so it is alive. */
   | (Moment & { readonly kind: 'drained'; readonly connection: number; readonly hadToWait?: boolean })
   | (Moment & { readonly kind: 'answered'; readonly connection: number; readonly answers: CachedAnswers })
   /** `wasCutOff`: a client thread closed the connection for holding too much memory. */
@@ -208,7 +211,7 @@ export type Input =
   | EnsembleInput;
 
 export type EnsembleInput =
-  /** An operator declares the ensemble new, and has found these observers empty. `Guards` may refuse it. */
+  /** `corral cluster initialize`: an operator declares the ensemble new, and lists the observers found empty. */
   | (Moment & { readonly kind: 'initialize'; readonly emptyObservers: readonly number[] })
   /** An operator confirms a configuration that another server has announced. */
   | (Moment & { readonly kind: 'acceptConfig'; readonly version: number })
@@ -243,7 +246,7 @@ export const isEnsembleInput = (input: Input): input is EnsembleInput =>
   input.kind === 'initialize' ||
   input.kind === 'acceptConfig';
 
-/** Adds the time to an input in place, because copying polymorphic objects costs more than most steps. */
+/** Adds the time to an input in place, because copying polymorphic objects costs more than handling most inputs. */
 export function stamped(body: InputBody, { now, wall }: Moment): Input {
   const input = body as InputBody & { now: number; wall: number };
   input.now = now;

@@ -8,7 +8,7 @@ import type { Txn, TxnHeader } from '../log/txn.ts';
 export interface AuditEvent {
   readonly operation: string;
   readonly path?: string | undefined;
-  /** Flags of a create. */
+  /** The CreateMode flags, if the audited operation is a create. */
   readonly createMode?: number;
   readonly acl?: readonly Acl[];
   readonly session?: SessionId | undefined;
@@ -60,7 +60,7 @@ export interface AppliedWrite {
   readonly header: TxnHeader;
   readonly txn: Txn;
   readonly receivedAt: number;
-  /** Results of `Probe.stamp`, or 0. A write that was forwarded has no `preparedAt`. */
+  /** Time at which the write was admitted, from `Probe.stamp`, or 0. A forwarded write has no `preparedAt`. */
   readonly admittedAt: number;
   readonly preparedAt?: number;
 }
@@ -68,7 +68,7 @@ export interface AppliedWrite {
 /** `client`: the other end closed the connection. `election`: the role of this server ended. `server`: any other reason. */
 export type Closer = 'client' | 'election' | 'server';
 
-/** Why a client was disconnected. Throttles and failed authentication are reported as notes. */
+/** Why a client was disconnected. Throttles and failed authentication are reported as log events instead. */
 export type ClientRefusal =
   | 'noLeader'
   | 'restoring'
@@ -99,7 +99,7 @@ export interface SessionProbe {
   received(connection: number, opcode: number, clock: { readonly now: number }, times?: number): void;
   /** A request was answered `ms` after its admission. Not called for immediate replies. */
   answered(connection: number, ms: number): void;
-  /** The connection is about to be forgotten. May be called more than once. */
+  /** Called before a closed client connection is removed, possibly more than once. */
   detached(connection: number, by: Closer, now: number): void;
   /** Leader only: the client of a session has moved to a learner. */
   moved(session: SessionId, server: number, now: number): void;
@@ -136,15 +136,15 @@ export interface Probe {
   refused?(address: string, reason: ClientRefusal, facts?: RefusalFacts): void;
   /** A transaction was applied `ms` after it was prepared: by a learner, or by a leader for another server's client. */
   applied?(by: 'leader' | 'learner', ms: number, zxid: Zxid): void;
-  /** A change has fired watches. `type` is the event type. */
+  /** A change to the tree has triggered `watches` watches with the event type `type`. */
   fired?(type: number, watches: number): void;
   /** A server has acknowledged a batch, `ms` after its proposal. */
   accepted?(sid: number, ms: number, last: Zxid): void;
   /** A batch was committed, `ms` after its proposal. */
   decided?(sid: number, ms: number, last: Zxid): void;
-  /** Reads the clock as a write reaches `point`; may return 0 if unused. The core only passes the time to `wrote`. */
+  /** Returns the time at which a write reaches the stage `point`, or 0 if unused. It is passed to the `wrote` hook. */
   stamp?(point: 'admitted' | 'prepared'): number;
-  /** A read is about to run; `read` follows. */
+  /** Called just before a read request runs. The `read` hook is called after it. */
   reading?(xid: number): void;
   /**
    * A read has run after `waited` ms in the queue. The request's body starts at `bodyAt`. `cost` is what the read used
@@ -153,7 +153,7 @@ export interface Probe {
   read?(read: AnsweredRead, waited: number, bodyAt: number, cost: number): void;
   /** A client thread has served `count` reads from its cache. */
   cachedReads?(opcode: number, count: number): void;
-  /** A transaction is about to be applied; `wrote` or `learned` follows. */
+  /** Called just before a transaction is applied. The `wrote` or `learned` hook is called after it. */
   applying?(header: TxnHeader): void;
   wrote?(write: AppliedWrite): void;
   /** A learner has applied a transaction that none of its clients asked for. */

@@ -48,7 +48,7 @@ export class ReplicaStats {
   readonly latency = new Spread();
   /** Request counts, indexed by opcode plus `opcodeShift`. */
   readonly #operations = new Float64Array(128 + opcodeShift);
-  /** Events sent, by type: created, deleted, data changed, children changed. */
+  /** Watch events sent, by type: created, deleted, data changed, children changed. */
   readonly events = [0, 0, 0, 0];
   eventBytes = 0;
   ttlNodesCreated = 0;

@@ -126,7 +126,7 @@ export abstract class Engine {
     for (const path of this.reaper?.due(this.now, this.wall) ?? []) this.pipeline.proposals?.reap(path);
   }
 
-  /** Flushes the output of the step. Repeats while that resumes stalled clients, which produce more output. */
+  /** Flushes the replies to the current input. Repeats while that resumes paused clients, which cause more replies. */
   protected settle(): void {
     this.pipeline.connections.resumeIfDue();
     do this.flush();
@@ -181,7 +181,6 @@ export abstract class Engine {
     return this.pipeline.ctx;
   }
 
-  /** Snapshot that was written last. */
   get lastSnapshot(): Snapshots['last'] {
     return this.snapshots.last;
   }

@@ -13,7 +13,7 @@ interface Plan {
   readonly next: 'self' | 'another';
   /** Time to stay out of elections; Infinity for a shutdown. */
   readonly restMs: number;
-  /** Present when this server leads. */
+  /** The leadership handover in progress; undefined unless this server is the leader. */
   readonly handOver: HandOver | undefined;
 }
 

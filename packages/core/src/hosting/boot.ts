@@ -71,7 +71,7 @@ export function bootMember(files: Files, options: MemberBoot, makeState: () => R
   return restored(result, { roster, notes }, { epochs, isUnknown: epochs.isUnknown || isSuspect, isSuspect, isEmpty });
 }
 
-/** Warns if exactly one optional file is missing. Several are normally missing after Apache has used the directory. */
+/** Warns if exactly one of Corral's own metadata files is missing. After Apache used the directory, several are. */
 function absentFiles(files: Files, dir: string): string[] {
   const present = files.list(dir);
   const names = [historyIdFile, rosterFile, newestLogFile];

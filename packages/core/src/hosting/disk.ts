@@ -66,7 +66,7 @@ class Lane {
     this.#next();
   }
 
-  /** Holds back later jobs until `other` has done the jobs that it has now. */
+  /** Holds back this queue's later jobs until the queue `other` has finished its current ones. */
   waitFor(other: Lane, pause: Task): void {
     let isDone = false;
     let resume: Done | undefined;
@@ -141,7 +141,7 @@ export class Disk {
     }
   }
 
-  /** Appends records to the log, the first of them `firstZxid`. */
+  /** Appends encoded transactions to the log. `firstZxid` is the zxid of the first one. */
   append(op: DiskOp, firstZxid: Zxid, records: Uint8Array, done: Done): void {
     this.#do(op, this.#append(firstZxid, records), done);
   }
@@ -223,7 +223,7 @@ export class Disk {
     recordHistory(this.storage.files, this.dirs);
   }
 
-  /** Runs synchronous file work, which blocks the server, after the pending inputs. */
+  /** Runs synchronous file I/O. It blocks the event loop, so pending input events are handled first. */
   *#blocking(work: () => void): Steps {
     yield this.storage.pause;
     work();
@@ -266,7 +266,7 @@ export class Disk {
 
   *#snapshot(snapshot: PendingSnapshot, compression: Compression): Steps<StoredFile> {
     if (!snapshot.isCancelled) return yield* writeSnapshot(this.storage, this.dirs.snapDir, snapshot, compression);
-    // Creates no temporary file, because installing a leader's snapshot may be writing one of the same name.
+    // A cancelled snapshot creates no temporary file: a SNAP from the leader may be writing one of the same name.
     yield this.storage.pause;
     snapshot.abandon();
     throw new SnapshotCancelled(snapshot.zxid);
@@ -280,7 +280,7 @@ export class Disk {
     run(purge(this.storage, this.dirs, keep, inTurn), done);
   }
 
-  /** Records the existing files for `restoreDeleted`. */
+  /** Records which data files exist, so that `restoreDeleted` can detect an external deletion. */
   rememberFiles(): void {
     const { files } = this.storage;
     const { snapDir } = this.dirs;

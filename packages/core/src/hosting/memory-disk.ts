@@ -50,7 +50,7 @@ export class MemoryDisk implements PlainDisk {
     this.#rooms.delete(path);
   }
   syncDir(_dir: string): void {
-    // There is no cache to flush.
+    // A disk in memory has no cache to flush.
   }
 
   protected get(path: string): Uint8Array {

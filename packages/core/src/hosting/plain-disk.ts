@@ -82,7 +82,7 @@ export class PlainFiles implements Files {
 /** The latency class of a change: page cache only, or a disk access. */
 export type Effort = 'cache' | 'disk';
 
-/** Runs a change after the latency of its `effort`. */
+/** Runs a file system change after a delay. `effort` is the kind of disk operation, which determines the delay. */
 export type Schedule = (change: () => void, effort: Effort) => void;
 
 export class PlainStorage implements Storage {

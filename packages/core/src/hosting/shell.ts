@@ -174,7 +174,7 @@ export class Shell implements EnsembleHost {
     });
   }
 
-  /** Nearly every input postpones a deadline, so a timer that is too early is rearmed only when it fires. */
+  /** Requests a tick at `now`. Most inputs postpone the deadline, so an early timer is rearmed only when it fires. */
   wakeAt(now: number): void {
     invariant(Number.isFinite(now), 'a timer deadline is finite');
     // After `stop`, closing connections still feeds inputs to the core, which must not start new timers.

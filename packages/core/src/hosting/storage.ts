@@ -10,7 +10,7 @@ import type { Task } from './steps.ts';
  */
 export interface Storage {
   readonly files: Files;
-  /** Yields to pending inputs. Used before blocking work with `files`. */
+  /** Lets the event loop handle pending input. Used before synchronous file I/O. */
   readonly pause: Task;
   /** Names of the files in a directory, none when there is no such directory. */
   names(dir: string): Task<readonly string[]>;
@@ -19,7 +19,7 @@ export interface Storage {
   /** Creates a temporary file that `rename` will move to `path`. A path ending in `.gz` is compressed. */
   create(path: string): Task<NewFile>;
   remove(path: string): Task;
-  /** Makes the names in a directory durable. */
+  /** Fsyncs a directory, which makes its entries durable. */
   syncDir(dir: string): Task;
   /** Verifies all checksums of a snapshot. The result is false for a mismatch; an I/O error fails the task. */
   verifySnapshot(path: string): Task<boolean>;
@@ -55,7 +55,7 @@ export interface Time {
   moment(): Moment;
   /** Runs `task` at the time `now`, after the inputs that have arrived by then. Returns a cancel function. */
   at(now: number, task: () => void): () => void;
-  /** Runs `task` after the pending inputs. */
+  /** Runs `task` once the event loop has handled pending input. */
   soon(task: () => void): void;
 }
 

@@ -12,7 +12,7 @@ export interface Budgets {
 export interface HandshakeLimits {
   readonly tokens: number;
   readonly tokensPerMs: number;
-  /** Tokens that a handshake takes. */
+  /** Rate limiter tokens that a handshake costs: for a new global session, a new local one, or a reconnect. */
   readonly costs: Readonly<Record<'global' | 'local' | 'renewal', number>>;
   /** Minimum time between two adjustments of the share of handshakes to drop; Infinity disables dropping. */
   readonly adjustMs: number;
@@ -35,7 +35,7 @@ class Buckets {
   readonly size: number;
   readonly #perMs: number;
 
-  /** A size of 0 means no limit. */
+  /** Token buckets that hold `size` tokens and gain `perMs` per millisecond. A size of 0 means no limit. */
   constructor(size: number, perMs: number) {
     this.size = size;
     this.#perMs = perMs;
@@ -87,7 +87,7 @@ export class Throttle {
   configure({ budgets, handshakes, failuresPerMinute = 0 }: ThrottleOptions = {}): void {
     const { perAddress = 0, perIdentity = 0 } = budgets ?? {};
     this.#limits = handshakes;
-    // If handshake shedding is now off, reset the share to drop: nothing else would.
+    // If load shedding of handshakes was just disabled, reset the drop probability, which is no longer adjusted.
     if (handshakes === undefined || handshakes.adjustMs === Infinity) this.shedShare = 0;
     this.#handshakes = this.#handshakes.resized(handshakes?.tokens ?? 0, handshakes?.tokensPerMs ?? 0);
     this.#failures = this.#failures.resized(failuresPerMinute, failuresPerMinute / 60_000);

@@ -15,7 +15,7 @@ const checksumFrom = 4;
 const checkedFrom = 12;
 const positionFrom = 20;
 
-/** The mark to write at `position`, in the same write as the batch before it. */
+/** Encodes the durability mark that follows a batch of log records at file offset `position`, in the same write. */
 export function durableMark(position: number, durableTo: number, w = new JuteWriter(markBytes)): Uint8Array {
   w.clear();
   w.int(magic);
@@ -33,7 +33,7 @@ export function isMarkStart(bytes: Uint8Array, position: number): boolean {
   const hasDurableOffset = bytes.length >= positionFrom;
   const durableTo = hasDurableOffset ? new JuteReader(bytes, checkedFrom, positionFrom).longNumber() : 0;
   const mark = durableMark(position, durableTo);
-  // The checksum cannot be verified without the durable offset.
+  // Skip the mark's checksum if its durable offset field is incomplete: the checksum depends on that field.
   return bytes.every(
     (byte, i) => byte === mark[i] || (!hasDurableOffset && i >= checksumFrom && (i < 8 || i >= checkedFrom)),
   );

@@ -11,7 +11,7 @@ import { RecoveryRefused } from './recovery-refused.ts';
 
 export type EpochFileName = 'acceptedEpoch' | 'currentEpoch';
 
-/** Holds the history id (zab/history-identity.ts). */
+/** Name of the file with the history id, a random number that tells the data of different ensembles apart. */
 export const historyIdFile = 'historyId';
 
 export const copyOf = (name: EpochFileName): string => `${name}.copy`;

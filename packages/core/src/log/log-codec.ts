@@ -15,7 +15,7 @@ const formatVersion = 2;
 export const logHeaderBytes = 16;
 /** Checksum (8) and length (4) in front of a payload. */
 export const recordPrefixBytes = 12;
-/** Closes every record: a record whose last page never reached the disk shows a zero here. */
+/** The last byte of every log record. It reads as zero if the record's last page never reached the disk. */
 export const endOfRecord = 0x42;
 
 export function logFileHeader(): Uint8Array {

@@ -18,7 +18,7 @@ export const gap = (file: string, { offset, zxid }: LogRecord, last: Zxid): Refu
   advice: `restore the missing log file, ${orRepair}`,
 });
 
-/** A gap within one file: its writer skipped the zxid or lost the transaction. */
+/** Describes a zxid gap within one log file: its writer skipped the zxid or lost the transaction. */
 export const leftOut = (file: string, { offset, zxid }: LogRecord, last: Zxid): RefusalFacts => ({
   file,
   offset,

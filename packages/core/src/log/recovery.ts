@@ -43,13 +43,13 @@ export interface RecoveryOptions {
   readonly trustEmptySnapshot?: boolean;
   /** For tools: neither repair nor sync any file. */
   readonly readOnly?: boolean;
-  /** Called after every file, and now and then inside a long one. */
+  /** Reports recovery progress after every file, and periodically within a long log. */
   readonly progress?: (step: { readonly file: string; readonly replayed: number }) => void;
 }
 
 export interface RecoveryResult<T> {
   readonly target: T;
-  /** 0 when there is no transaction at all. */
+  /** Zxid of the last recovered transaction; 0 if there is none. */
   readonly lastZxid: Zxid;
   /** The snapshot that was loaded. Undefined for an empty directory, or a log replayed with snapshot.trust.empty. */
   readonly snapshotFile: string | undefined;
@@ -91,7 +91,7 @@ class Recovery<T extends RecoveryTarget> {
   #replayed = 0;
   /** Logs that were read and hold no record. */
   readonly #empty = new Set<NamedFile>();
-  /** Last record that was read, replayed or not. */
+  /** Zxid of the last log record read, even if the snapshot already covered it. */
   #lastInLog: Zxid = zxidZero;
 
   constructor(files: Files, options: RecoveryOptions, makeTarget: () => T) {

@@ -1,4 +1,4 @@
-// Reads the roster file (zab/roster.ts) in the snapshot directory.
+// Reads the roster file, which lists the members that run Corral and holds the key for session passwords.
 
 import { emptyRoster, encodeText, formatRoster, parseRoster, rosterBytesMax } from '@corral/protocol';
 import type { RosterRecord } from '@corral/protocol';

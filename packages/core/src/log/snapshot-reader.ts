@@ -33,7 +33,7 @@ const lastZxidSectionBytes = 8 + sealBytes;
 /** Size limit of a path or node data. A larger length means corruption, and buffering it would fill the memory. */
 const fieldBytesMax = 1 << 28;
 const twoTo32 = 4294967296;
-/** High half of the largest zxid or time that a number holds exactly. */
+/** Bound on the upper 32 bits of a 64-bit zxid or time, so that it fits a JavaScript number exactly. */
 const safeHighMax = 2 ** 21;
 const slash = 0x2f;
 
@@ -72,7 +72,7 @@ export class SnapshotReader {
     this.#sum(this.#at);
   }
 
-  /** True once the signature of a stream was read. Never true for a file. */
+  /** True once a SNAP stream's closing signature has been read. Never true for a snapshot file. */
   get done(): boolean {
     return this.#part === 'done';
   }
@@ -269,7 +269,7 @@ export class SnapshotReader {
     node.pzxid = longAt(numbers, at + 60);
   }
 
-  /** The path `/` closes the list. In a stream the signature follows and nothing more. */
+  /** Handles the path `/`, which ends a snapshot's node list. In a SNAP stream, only the signature follows. */
   #endOfNodes(): boolean {
     const signatureBytes = 4 + streamSignature.length;
     const needed = this.#form === 'stream' ? 5 + signatureBytes : 5;

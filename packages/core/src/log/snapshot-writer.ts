@@ -23,7 +23,7 @@ export const streamSignature = 'BenWasHere';
 export type SnapshotForm = 'file' | 'stream';
 
 export interface SnapshotEnding {
-  /** Zxid of the state that was written; with exact snapshots the one in the file name. */
+  /** Last zxid in the snapshot. Unless the snapshot is fuzzy, it equals the zxid in the file name. */
   readonly zxid: Zxid;
   /** Digest of the tree in the snapshot; omitted when digest.enabled is false. */
   readonly digest?: bigint;

@@ -11,9 +11,9 @@ import { forgetNewestLog } from './newest-log.ts';
 /** The position at which a log is truncated. */
 interface Cut {
   readonly path: string;
-  /** End of the last record that stays. */
+  /** File offset just after the last record that the truncation keeps. */
   readonly offset: number;
-  /** Zxid of the last record that stays. */
+  /** Zxid of the last record that the truncation keeps. */
   readonly last: Zxid | undefined;
 }
 

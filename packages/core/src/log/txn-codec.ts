@@ -231,7 +231,8 @@ function readCreate(r: JuteReader, code: CreateTxn['code']): CreateTxn {
 }
 
 /**
- * The path list is optional, so twelve bytes may be a list or a digest. They differ in that paths start with a slash.
+ * Reads a closeSession, whose path list is optional. Twelve bytes may be a list or a digest: only a list has a path
+ * that starts with a slash.
  */
 function readCloseSession(r: JuteReader): CloseSessionTxn {
   if (r.remaining === 0) return { kind: 'closeSession', paths: null };
@@ -293,7 +294,7 @@ function readFailed(raw: readonly RawPart[]): SingleTxn[] {
       return { kind: 'error', code: 0 };
     }
   });
-  // At least one part must have a nonzero code, or the multi would look successful.
+  // In a failed multi, at least one operation must have a nonzero error code, or the multi would look successful.
   if (parts.some((part) => part.kind === 'error' && part.code !== 0)) return parts;
   return parts.map((part) => (part.kind === 'error' ? { kind: 'error', code: errorCodes.RuntimeInconsistency } : part));
 }

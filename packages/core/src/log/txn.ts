@@ -40,14 +40,14 @@ export interface SetDataTxn {
   readonly code: 5 | 16;
   readonly path: string;
   data: Uint8Array | null;
-  /** The new version. */
+  /** The node's data version after this transaction. */
   readonly version: number;
 }
 export interface SetAclTxn {
   readonly kind: 'setAcl';
   readonly path: string;
   readonly acl: readonly Acl[];
-  /** The new aversion. */
+  /** The node's ACL version (aversion) after this transaction. */
   readonly version: number;
 }
 export interface CheckTxn {

@@ -181,7 +181,7 @@ export class Pipeline implements Next {
     this.connections.turn();
   }
 
-  // Admitted requests of this server's clients.
+  // Handlers for client requests that have passed admission.
 
   handshake(connection: Connection, body: JuteReader): void {
     this.sessions.handshake(connection, body);
@@ -221,7 +221,7 @@ export class Pipeline implements Next {
     return true;
   }
 
-  // Committed transactions.
+  // Applying committed transactions.
 
   /** On a leader: applies and answers all proposals up to `zxid`. */
   committed(zxid: Zxid): void {

@@ -18,7 +18,7 @@ export interface Session {
   persisted: boolean;
   /** True while a closeSession is in flight. New writes are rejected. */
   closing: boolean;
-  /** Expiry time on the table's clock; a multiple of tickTime. */
+  /** Expiry time on the session table's own clock, which skips process pauses; a multiple of tickTime. */
   deadline: number;
   /** Time of the last touch, on the host's clock. For reports only. */
   touchedAt: number;
@@ -27,7 +27,7 @@ export interface Session {
 }
 
 const noBucket = 0;
-/** Limit on sessions per call of `expire`. */
+/** Maximum number of sessions that one call of `expire` expires. */
 const expiredMax = 500;
 
 export class SessionTable {
@@ -38,7 +38,7 @@ export class SessionTable {
   #clock = 0;
   #lastNow: number | undefined;
   #nextBucket: number;
-  /** True if the last `expire` stopped at its limit. */
+  /** True if the last call of `expire` hit `expiredMax`, so more sessions may be due. */
   hasMore = false;
 
   constructor(tickMs: number, scope: SessionScope = 'global') {

@@ -16,7 +16,7 @@ export class Reaper {
     this.#options = options;
   }
 
-  /** Paths to delete now; empty unless a check is due. */
+  /** Paths of the containers and TTL nodes to delete now; empty between two periodic checks. */
   due(now: number, wall: number): string[] {
     this.#lastCheck ??= now;
     const elapsed = now - this.#lastCheck;

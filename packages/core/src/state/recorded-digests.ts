@@ -6,7 +6,7 @@ import type { ReplicaStats } from '../contract/stats.ts';
 import type { ReadView } from '../tree/read-view.ts';
 import { digestVersion } from '@corral/protocol';
 
-/** The tree, and the counters of its server. */
+/** The data tree to verify, and the server's counters for digest mismatches. */
 interface Replicated {
   readonly tree: ReadView;
   readonly stats: ReplicaStats;
@@ -22,7 +22,7 @@ export class RecordedDigests {
    * and may already contain later transactions.
    */
   comparableFrom: number;
-  /** Wrong digests handled so far, and the time before which another one causes no step-down. */
+  /** Number of wrong digests that this server has proposed and already reacted to. */
   #counted = 0;
   #trustedUntil = -Infinity;
 

@@ -86,7 +86,7 @@ export class State {
 
   hasChangesBetween(after: Zxid, before: Zxid): boolean {
     const { tree } = this;
-    // The first configuration has the start of an epoch as its zxid, which is not a transaction.
+    // Ignore zxids with counter 0: they mark an epoch's start, not a transaction. The first configuration has one.
     const isBetween = (zxid: number): boolean => zxid > after && zxid < before && counterOf(zxid as Zxid) > 0;
     for (let node = 0; node < tree.indexEnd; node++)
       if (tree.isLive(node) && (isBetween(tree.mzxid(node)) || isBetween(tree.pzxid(node)))) return true;

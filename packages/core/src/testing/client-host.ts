@@ -1,4 +1,4 @@
-// The client side that all in-memory servers share.
+// Base class of the in-memory test servers: opens test clients and delivers their bytes.
 
 import { originOf } from '../contract/effects.ts';
 import type { DiskOp, InputBody } from '../contract/effects.ts';

@@ -200,7 +200,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
   readonly timers = new Set<Timer>();
   /** While true nothing arrives from the network. */
   isHeld = false;
-  /** While true the disk does not answer. */
+  /** While true, this server's disk operations stay pending. */
   isDiskHeld = false;
   readonly #heldChanges: (() => void)[] = [];
   #connections = 0;
@@ -313,12 +313,12 @@ export class ClusterNode extends ClientHost implements Time, Net {
     return ++this.#connections;
   }
 
-  /** Handles an input at once. */
+  /** Feeds an input event to the server synchronously, bypassing the event queue. */
   now(input: InputBody): void {
     if (this.isUp) this.member.step({ ...input, ...this.moment() });
   }
 
-  /** Queues an input. */
+  /** Queues an input event for the server. */
   feed(input: InputBody): void {
     this.soon(() => this.now(input));
   }

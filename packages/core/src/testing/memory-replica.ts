@@ -61,7 +61,7 @@ export class MemoryReplica extends ClientHost implements Host {
   rolls = 0;
   now = 1000;
   wall = plainOptions.startedAt;
-  /** While true the disk does not answer. */
+  /** While true, log appends stay pending. */
   isLogHeld = false;
   /** Last disk operation reported done. */
   durable: DiskOp = 0;
@@ -103,7 +103,7 @@ export class MemoryReplica extends ClientHost implements Host {
     this.notes.push(event);
   }
 
-  // Test controls.
+  // Methods with which a test drives the server.
 
   step(input: InputBody): void {
     this.replica.step({ ...input, now: this.now, wall: this.wall });

@@ -24,7 +24,7 @@ export class MemoryLink implements Link {
   readonly #unsent = new JuteWriter(256);
   isPaused = false;
   isClosed = false;
-  /** While true nothing gets through to the client. */
+  /** While true, the client reads nothing, so the server's output queues up. */
   isStuck = false;
   pauses = 0;
   resumes = 0;
@@ -270,7 +270,7 @@ export class TestClient {
     return this.take().filter((message) => message.kind === 'reply');
   }
 
-  /** Events since the last call, as `changed /a`. */
+  /** Watch events received since the last call, formatted like `changed /a`. */
   events(): string[] {
     this.take();
     return this.#events.splice(0).map(({ type, path }) => `${eventNames.get(type) ?? type} ${path}`);

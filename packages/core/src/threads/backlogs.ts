@@ -21,7 +21,7 @@ export class Backlogs<T extends { readonly link: Link }> {
     return this.bytesMax > 0 && this.#total > this.bytesMax;
   }
 
-  /** Over the limit: removes and returns the client with the largest backlog. */
+  /** If unread replies exceed the memory limit, removes and returns the client with the largest backlog. */
   takeLargest(): T | undefined {
     if (!this.#isOver) return undefined;
     let [largest, most]: [T | undefined, number] = [undefined, 0];

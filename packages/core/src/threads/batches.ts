@@ -51,7 +51,10 @@ export const cachedOpcodes: readonly number[] = [
   opcodes.getChildren2,
 ];
 
-/** A client thread reports sent output (a `taken` record) from this many bytes on. Less counts as no backlog. */
+/**
+ * Bytes that a client thread sends to a client before it reports them to the main thread, which does not count a
+ * smaller amount as backlog.
+ */
 export const untakenBytesMin = 16_384;
 /** Flow control window: a thread pauses a client that has this many bytes unhandled by the main thread. */
 export const windowBytes = 131_072;
@@ -64,7 +67,7 @@ const longBatchBytes = 4 << 20;
 export interface Post {
   /** Transfers a batch, which must own its buffer. May block until the other thread has caught up. */
   send(batch: Uint8Array): void;
-  /** Runs a task after the pending inputs. */
+  /** Runs a task once the event loop has handled pending input. */
   soon(task: () => void): void;
 }
 
@@ -81,13 +84,13 @@ export class Outbox {
     this.#finish = finish;
   }
 
-  /** Begins a record that is sent at the end of this turn. */
+  /** Begins a record for the peer thread, and schedules the batch for the end of this event loop turn. */
   record(kind: number): JuteWriter {
     this.sendSoon();
     return this.piggyback(kind);
   }
 
-  /** Begins a record without scheduling a send. */
+  /** Begins a record that travels with the next batch, without scheduling one. */
   piggyback(kind: number): JuteWriter {
     this.#out.byte(kind);
     return this.#out;

@@ -71,7 +71,7 @@ export class ClientThread {
   readonly #bySerial = new Map<number, Served>();
   readonly #batch = new JuteReader(new Uint8Array(0), 0, 0, Infinity);
   readonly #leaseMs: number;
-  /** Connections with unreported reads or unconfirmed output. */
+  /** Connections whose cached reads or sent bytes have yet to be reported to the main thread. */
   readonly #watched = new Set<Served>();
   #generation = 0;
   #zxid = 0;
@@ -277,7 +277,7 @@ export class ClientThread {
     this.#regulate(client);
   }
 
-  // Back pressure.
+  // Back-pressure: pausing and resuming reads from client sockets.
 
   #regulate(client: Served): void {
     const isPaused = client.isPausedByMain || ((client.passed - client.handled) | 0) >= windowBytes;

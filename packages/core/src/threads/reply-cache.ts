@@ -25,7 +25,7 @@ export class ReplyCache {
   readonly #seed: number;
   /** Cached replies by request hash. Two requests with the same hash displace each other. */
   readonly #entries = new Map<number, Entry>();
-  /** Hashes of recent misses. */
+  /** Hashes of the requests that recently missed the cache. */
   readonly #missed = new Int32Array(missesKept);
   bytes = 0;
 

@@ -43,7 +43,7 @@ export class ThreadHub {
     return channel;
   }
 
-  /** To be called after every step of the engine, with its `cacheSource` and its `outputTotalBytesMax`. */
+  /** Call after each input to the core, with the engine's current `cacheSource` and `outputTotalBytesMax`. */
   stepped(source: CacheSource | undefined, unreadBytesMax = 0): void {
     if (source === this.source && unreadBytesMax === this.#unreadBytesMax) return;
     this.source = source;

@@ -10,7 +10,7 @@ import type { Outbox } from './batches.ts';
 export interface LinkEvents {
   /** Handles bytes[start, end) from the client. The buffer is valid only during the call. */
   received(bytes: Uint8Array, start: number, end: number): void;
-  /** `hadToWait`: the network did not take everything at once, so the client has been reading. */
+  /** Called when the send backlog is empty. `hadToWait`: the socket was full, so the client must have read from it. */
   drained(hadToWait: boolean): void;
   answered(answers: CachedAnswers): void;
   /** The client has half-closed. The host closes the link after the remaining replies. */
@@ -110,7 +110,7 @@ export class ThreadLink implements Link {
     this.#owner.touched(this);
   }
 
-  /** Writes the `progress` record, just before a batch is sent. */
+  /** Reports this connection's progress to its client thread, as a last record before the batch is sent. */
   reportProgress(isQuiet: boolean): void {
     this.#isTouched = false;
     if (this.isHungUp) return;

@@ -25,7 +25,7 @@ export interface TreeObserver {
 export interface ChangeGuard {
   beforeChange(node: number): void;
   created(node: number): void;
-  /** The previously installed guard, to which calls are passed on. */
+  /** The next hook in the chain of those notified before a node changes. This one must forward its calls to it. */
   next: ChangeGuard | undefined;
 }
 

@@ -12,7 +12,7 @@ const noView: DataView = new DataView(noBytes.buffer);
 
 export class NodeLoader {
   readonly #nodes: NodeStore;
-  /** Parent of the previous node. */
+  /** Parent of the most recently loaded node, cached because the next node is usually its sibling. */
   #parent = -1;
   /** The buffer of the previous node, and a cached view of it. */
   #bytes = noBytes;

@@ -66,11 +66,11 @@ export class NodeStore {
   readonly slab = new Slab();
   readonly #seed: number;
   readonly #index = new PathIndex();
-  /** Two views of each page, over the same memory. */
+  /** The pages of node rows as 32-bit integers. `#longs` views the same memory as doubles. */
   readonly #ints: Int32Array[] = [];
   readonly #longs: Float64Array[] = [];
   readonly #free: number[] = [];
-  /** Nodes that are loaded and not in the index yet, and their hashes. */
+  /** Nodes loaded from a snapshot that are not yet in the path index, and their path hashes. */
   readonly #unlisted = { count: 0, nodes: new Int32Array(unlistedMax), hashes: new Int32Array(unlistedMax) };
   #capacity = firstRows;
   /** Number of live nodes. */
@@ -106,7 +106,7 @@ export class NodeStore {
     return this.#ints[node >> pageShift] ?? noInts;
   }
 
-  /** Like `ints`, viewed as doubles. */
+  /** The page that holds a node's row, viewed as doubles for its 64-bit fields. */
   longs(node: number): Float64Array {
     return this.#longs[node >> pageShift] ?? noLongs;
   }
@@ -265,7 +265,7 @@ export class NodeStore {
     above[intRow(parent) + int.childCount]--;
   }
 
-  /** Allocates an index with a zeroed row. */
+  /** Allocates a node index, and zeroes its row of fields. */
   #take(): number {
     const node = this.#free.pop();
     if (node !== undefined) {

@@ -43,7 +43,6 @@ export abstract class ReadView {
 
   // Finding nodes.
 
-  /** Number of nodes. */
   get count(): number {
     return this.nodes.count;
   }
@@ -73,7 +72,7 @@ export abstract class ReadView {
     return this.nodes.find(bytes, 0, length);
   }
 
-  /** Like `find`, for the path in bytes[start, end). */
+  /** Index of the node whose UTF-8 path is bytes[start, end), or -1. */
   findBytes(bytes: Uint8Array, start: number, end: number): number {
     return this.nodes.find(bytes, start, end);
   }
@@ -228,7 +227,7 @@ export abstract class ReadView {
     return this.nodes.getLong(node, long.mtime);
   }
 
-  // Serialization of replies, directly from the rows.
+  // Serializing node fields into replies, without intermediate objects.
 
   /** Writes the 68-byte Stat. It bypasses the record codec, because nearly every reply has one. */
   writeStat(node: number, to: JuteWriter): void {
@@ -267,7 +266,7 @@ export abstract class ReadView {
     this.nodes.slab.writeField(this.nodes.get(node, int.pathAddress), from, this.pathLength(node), to);
   }
 
-  /** Bytes that `writeChildren` takes. */
+  /** Encoded size, in bytes, of the node's list of child names. */
   childrenBytes(node: number): number {
     let bytes = 4 + this.childCount(node) * (3 - this.pathLength(node));
     for (let child = this.firstChild(node); child >= 0;) {

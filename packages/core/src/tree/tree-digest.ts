@@ -121,7 +121,7 @@ export class TreeDigest {
     return this.#native(data, crc >>> 0);
   }
 
-  /** A node was added, or its data changed. */
+  /** Updates the digest after a node was added or its data changed. */
   contentChanged(node: number): void {
     this.#nodes.set(node, int.content, this.#contentOf(node));
     this.refresh(node);

@@ -295,7 +295,7 @@ export class WatchTable {
   *#dataPathsOf(watcher: Watcher): Iterable<string> {
     this.#compact(watcher);
     const { paths } = watcher;
-    // Usually every listed path has a data watch, which saves the lookups.
+    // Fast path: if all of the connection's paths have a data watch, none has to be looked up.
     const isEach = (): boolean =>
       watcher.paths === paths && paths.length === watcher.pathCount && watcher.dataCount === watcher.pathCount;
     for (const path of paths)

@@ -41,7 +41,7 @@ export class DecisionTrace {
     this.#probe = probe;
   }
 
-  /** Records a step for all transactions in (after, to]. */
+  /** Records that the transactions in (after, to] were proposed, acknowledged or committed, as `step` says. */
   add(step: Step, sid: number, after: Zxid, to: Zxid, now: number, wall: number): void {
     if (to <= after) return;
     // Clamp the range to the epoch of `to`, because the zxids between two epochs do not exist.

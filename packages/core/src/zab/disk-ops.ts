@@ -13,10 +13,10 @@ interface PendingOp {
 }
 
 export class DiskOps {
-  /** All operations up to this one are complete. Never decreases. */
+  /** Sequence number of the last completed disk operation; all earlier ones are complete too. Never decreases. */
   durable: DiskOp = 0;
   #last: DiskOp = 0;
-  /** Incremented at each role change, to recognize stale continuations. */
+  /** Incremented at each role change, so that disk callbacks of a former role are ignored. */
   #term = 0;
   readonly #pending = new Map<DiskOp, PendingOp>();
   readonly #whenLogged: (() => void)[] = [];
@@ -34,7 +34,7 @@ export class DiskOps {
     };
   }
 
-  /** Allocates a number for a log append, which `LogBatches` tracks. */
+  /** Allocates the disk operation number for a log append. `LogBatches` tracks its completion. */
   next(): DiskOp {
     return ++this.#last;
   }

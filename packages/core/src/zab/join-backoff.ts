@@ -23,12 +23,12 @@ export class JoinBackoff {
     this.#maxMs = Math.min(backoffMaxMs, initLimitMs);
   }
 
-  /** Consecutive failed attempts. */
+  /** Number of consecutive failed attempts to join or lead a quorum. */
   get count(): number {
     return this.#count;
   }
 
-  /** End of the backoff. */
+  /** Time at which the backoff ends. */
   get until(): number {
     return Math.max(this.#until, this.#suspendedUntil);
   }

@@ -31,7 +31,7 @@ export class LogBatches {
   #op: DiskOp = 0;
   #isAppending = false;
   #turnRequested = false;
-  /** The last completed append. Never decreases. */
+  /** Disk operation number of the last completed log append. Never decreases. */
   durable: DiskOp = 0;
   /** Log bytes handed to the disk so far. */
   bytesAppended = 0;

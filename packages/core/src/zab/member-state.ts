@@ -84,7 +84,7 @@ export class MemberState {
     this.stats.established(state, this.now);
   }
 
-  /** Records a step of the transactions in (after, to] in the trace. */
+  /** Records in the commit trace that the transactions in (after, to] were proposed, acknowledged or committed. */
   traced(step: Step, sid: number, after: Zxid, to: Zxid): void {
     this.trace.add(step, sid, after, to, this.now, this.wall);
   }

@@ -97,7 +97,7 @@ export class Quorums {
   readonly committed: QuorumVerifier;
   /** The proposed configuration (ZooKeeper's lastSeenQuorumVerifier). Always newer than `committed`. */
   readonly lastSeen: QuorumVerifier | undefined;
-  /** The voters of both configurations, ascending. */
+  /** Server ids of the voters in the committed or the proposed configuration, ascending. */
   readonly voters: readonly number[];
 
   /** `lastSeen` is ignored unless it is newer than `committed`. */

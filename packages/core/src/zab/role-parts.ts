@@ -12,7 +12,7 @@ export interface RoleParts {
   readonly disk: ZabDisk;
   readonly term: Term;
   readonly app: Application;
-  /** Identity of this server's history. */
+  /** Tracks the history id, which tells this ensemble's data from that of any other ensemble. */
   readonly identity: HistoryIdentity;
   readonly roster: Roster;
   /** Handles digest mismatches between leader and learners. */

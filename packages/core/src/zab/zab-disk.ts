@@ -56,7 +56,7 @@ export class ZabDisk {
     );
   }
 
-  /** All disk operations up to this one are complete. */
+  /** Sequence number of the last completed disk operation; all earlier ones are complete too. */
   get durable(): DiskOp {
     return this.#ops.durable;
   }

@@ -209,7 +209,7 @@ export class ZabNode implements Term {
     }
     this.#role = undefined;
     this.#state = 'leaving';
-    // Skip the election only once in a row, or a designated leader that never leads would trap this server.
+    // Skip the election for a designated successor only once in a row: one that never leads would trap this server.
     this.#designated = role.isServing || this.#designated === undefined ? designated : undefined;
     this.disk.nextTerm();
     this.election.left();
@@ -332,7 +332,7 @@ export class ZabNode implements Term {
     this.#role?.flush();
   }
 
-  /** Time of the next required tick. */
+  /** Time of this member's next timeout, when it needs a `tick` input. */
   get deadline(): number {
     const backOff = this.#state === 'leaving' && this.#backoff.until > this.known.now ? this.#backoff.until : Infinity;
     return Math.min(this.#elector.deadline, this.#role?.deadline ?? Infinity, this.#readOnlyAt, backOff);

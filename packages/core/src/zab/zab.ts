@@ -208,9 +208,9 @@ export interface Role {
   accepted(zxid: Zxid): void;
   turn(): void;
   tick(): void;
-  /** Time of the next required tick. */
+  /** Time of this role's next timeout, when `tick` must be called. */
   readonly deadline: number;
-  /** Sends the packets buffered during the step. */
+  /** Sends the packets that were buffered while the current input event was handled. */
   flush(): void;
   /** Closes all connections of the role. */
   end(): void;

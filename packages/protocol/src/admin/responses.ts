@@ -84,7 +84,7 @@ export type AdminSetting = {
   readonly value: string | null;
   /** The value at startup. */
   readonly started: string | null;
-  /** The origin of `started`: `zoo.cfg:7`, `--client-port`, `default`. */
+  /** Where the value at startup came from, such as `zoo.cfg:7`, `--client-port` or `default`. */
   readonly source: string;
   readonly default: string;
   /** True if the setting can be changed without a restart. */

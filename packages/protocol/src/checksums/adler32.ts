@@ -47,7 +47,7 @@ function ofBlocks(words: DataView, start: number, end: number, seed: number): nu
       evenSums = (evenSums + evenBetween + even) | 0;
       oddSums = (oddSums + oddBetween + odd) | 0;
     }
-    // In sum `b`, a byte's weight is 4 × (words from its own to the end of the block) − (its offset in the word).
+    // Add the block to Adler-32's second sum `b`, where a byte counts once per position from it to the block's end.
     const sums = (evenSums & 0xffff) + (evenSums >>> 16) + (oddSums & 0xffff) + (oddSums >>> 16);
     b = (b + blockBytes * a + 4 * sums - (odd & 0xffff) - 2 * (even >>> 16) - 3 * (odd >>> 16)) | 0;
     a = (a + (even & 0xffff) + (even >>> 16) + (odd & 0xffff) + (odd >>> 16)) | 0;

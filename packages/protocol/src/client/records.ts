@@ -45,7 +45,7 @@ export const statBytes = 68;
 export const requestHeader = record({ xid: int, type: int });
 export const requestHeaderBytes = 8;
 const replyFields = record({ xid: int, zxid: long, err: int });
-/** The reader is unrolled for speed. */
+/** The header of every reply. Its reader is written out field by field for speed. */
 export const replyHeader: typeof replyFields = {
   ...replyFields,
   read: (from) => ({ xid: from.int(), zxid: from.long(), err: from.int() }),

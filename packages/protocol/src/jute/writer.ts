@@ -12,7 +12,7 @@ export class JuteWriter {
   length = 0;
   /** A view of the whole buffer under `bytes`. It writes numbers four times as fast as byte stores. */
   #numbers: DataView;
-  /** Offset of `bytes` in `#numbers`. */
+  /** Byte offset of `bytes` within the DataView `#numbers`. */
   #base = 0;
   readonly #allocate: ((bytes: number) => Uint8Array) | undefined;
 
@@ -70,7 +70,7 @@ export class JuteWriter {
     return bytes;
   }
 
-  /** Like `clear`, but gives up a buffer that has grown beyond `capacityMax`. */
+  /** Empties the writer, and releases its buffer if that has grown beyond `capacityMax`. */
   reset(capacityMax: number): void {
     this.length = 0;
     if (this.bytes.length > capacityMax) this.#renew(0);

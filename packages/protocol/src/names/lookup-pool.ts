@@ -28,7 +28,7 @@ export class LookupPool {
     this.#node = node;
     const isNode = /[\\/]node(js)?[-\d]*(\.exe)?$/i.test(node.execPath) && !builtin(node, 'sea').isSea();
     this.command = isNode ? [node.execPath, '-e', lookupProgram] : undefined;
-    // With a thread pool of one, that thread is needed for file I/O.
+    // If libuv has only one thread, file I/O needs it, so run all name lookups in child processes.
     this.isIsolated = Number(node.env['UV_THREADPOOL_SIZE']) < 2;
   }
 

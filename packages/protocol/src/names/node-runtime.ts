@@ -25,7 +25,7 @@ interface Handle {
 export interface Child extends Handle {
   readonly pid?: number;
   readonly channel?: Handle | null;
-  /** Missing if the process could not be started. */
+  /** Sends an IPC message to the child process. Absent if the process could not be started. */
   send?(message: string): void;
   on(event: string, listener: (message: never) => void): void;
   kill(signal: string): void;

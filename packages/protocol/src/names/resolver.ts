@@ -38,7 +38,7 @@ export class NameResolver<T = string> {
     this.#options = options;
   }
 
-  /** Empty if the name has never resolved. */
+  /** The addresses from the last successful lookup of `name`; empty if it has never resolved. */
   lastKnown(name: string): readonly T[] {
     return this.#known.get(name.toLowerCase()) ?? [];
   }
@@ -50,7 +50,7 @@ export class NameResolver<T = string> {
     else done(fallback);
   }
 
-  /** Like `resolve`, but waits for a slow lookup. */
+  /** Looks up `name`. Unlike `resolve`, it does not fall back to cached addresses just because the lookup is slow. */
   refresh(name: string, done: NameCallback<T>): void {
     this.#join(name.toLowerCase(), 'waiting', done);
   }

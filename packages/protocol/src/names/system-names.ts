@@ -35,7 +35,7 @@ export class SystemNames {
     );
   }
 
-  /** For the option `lookup` of net, tls and http. */
+  /** A replacement for dns.lookup, to pass as the `lookup` option of net, tls and http. */
   readonly lookup = (host: string, { all, family: wanted }: LookupOptions, done: LookupCallback): void => {
     const answered = ({ addresses }: NameAnswer): void => {
       const found = addresses

@@ -96,7 +96,7 @@ function readEntry(parts: Parts, key: string, value: string): void {
   }
 }
 
-/** `server.1` and `server.01` are the same server. */
+/** Rejects a duplicate key. Keys are compared by numeric id, so `server.1` and `server.01` collide. */
 function addOnce<T>(map: Map<number, T>, id: number, value: T, key: string): void {
   if (map.has(id)) throw twice(key);
   map.set(id, value);

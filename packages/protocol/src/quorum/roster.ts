@@ -21,7 +21,7 @@ export function formatRoster({ key, corral }: RosterRecord): string {
   return `${text} ${crc32(encodeText(text))}`;
 }
 
-/** Returns undefined when the bytes are not a roster of format 1. */
+/** Parses the roster (session password key and Corral members); undefined unless it is valid and of format 1. */
 export function parseRoster(bytes: Uint8Array): RosterRecord | undefined {
   if (bytes.length > rosterBytesMax) return undefined;
   const text = decodeText(bytes, 0, bytes.length);

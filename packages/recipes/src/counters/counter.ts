@@ -228,7 +228,7 @@ export class Counter {
 function resolveAmbiguous(ambiguousWrites: AmbiguousWrite[], now: Read | null): CounterChange | null {
   for (const ambiguousWrite of [...ambiguousWrites]) {
     if (now?.czxid !== ambiguousWrite.read.czxid) throw ambiguousWrite.error;
-    // The version is unchanged. The unanswered write may still arrive, but only it or our retry can succeed.
+    // The counter is unchanged, so retry. The unanswered write may still arrive, but the version check admits only one.
     if (now.version === ambiguousWrite.read.version) continue;
     const made = wasCommitted(now.marks, ambiguousWrite.mark);
     if (made === 'yes') return ambiguousWrite.change;

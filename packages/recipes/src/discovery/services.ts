@@ -38,7 +38,7 @@ export interface InstanceInput<P> {
   readonly enabled?: boolean;
 }
 
-// These checks also accept `registration.instance` as input, which has nulls for unset fields and two extra fields.
+// Validate leniently, so that `registration.instance` is valid input too: it has nulls and two extra fields.
 const port = { ...kinds.port, ...kinds.either(kinds.port, kinds.just(null)) };
 const changeable = {
   registeredAt: kinds.anything,

@@ -72,7 +72,7 @@ export class Hold implements AsyncDisposable {
     return this.#over.signal;
   }
 
-  /** Current state. */
+  /** Current state of this lock, permit or leadership, such as `held` or `lost`. */
   get state(): HoldState {
     return this.#state;
   }

@@ -64,7 +64,7 @@ export function readContender(node: string, data: Uint8Array): Contender {
     const parsed: unknown = JSON.parse(text);
     if (isFacts(parsed)) return { ...parsed, node };
   } catch {
-    // Another client library wrote this node, so use its whole text as the id.
+    // The data is not our JSON: another client library wrote this node, so use its whole text as the id.
   }
   return { id: text, node };
 }

@@ -86,7 +86,7 @@ export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): P
 
 export class Notifier {
   readonly #listeners = new Set<() => void>();
-  /** Set by `finish`. Its error is null after a normal close. */
+  /** Null until `finish` is called. Then it holds the failure, or a null error after a normal close. */
   #end: { readonly error: Error | null } | null = null;
 
   notify(): void {

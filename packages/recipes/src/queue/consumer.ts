@@ -118,7 +118,7 @@ export class Consumer implements AsyncDisposable {
       const envelope = decodeEnvelope(data);
       const { version } = stat;
       if (envelope.attempts >= maxAttempts) {
-        // Out of delivery attempts: dead-letter the item unless it is claimed; the version check catches a race.
+        // The item has used up its delivery attempts: make it a dead letter, unless a consumer is still processing it.
         if ((await zk.exists(join(layout.taken, name), { signal: this.#waiter.signal })) !== null) return null;
         await moveToDeadLetters(zk.multi(), layout, { dir, name, version, envelope }, acl).commit({
           signal: this.#waiter.signal,

@@ -128,7 +128,7 @@ export class Queue<T> {
   readonly #codec: Codec<T>;
   readonly #options: QueueOptions<T>;
   readonly #layout: QueueLayout;
-  /** Server time for `put`, read with the caller's timeout. */
+  /** Estimates the servers' clock for delayed `put` calls. Its requests use the client's call timeout. */
   readonly #time: ServerTime;
   readonly #context: QueueContext;
   readonly #producer: Producer;

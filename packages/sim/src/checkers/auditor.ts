@@ -114,7 +114,7 @@ export class Auditor {
   foreign(sid: number, replace: () => void): void {
     const view = this.ghost.server(sid);
     view.isDamaged = view.isForeign = true;
-    // The accepted epoch was lost with the old disk.
+    // A server that has lost its disk no longer knows which epoch it had accepted.
     view.promised = 0;
     view.history.added = view.history.shrunk = undefined;
     replace();
@@ -129,14 +129,15 @@ export class Auditor {
   stepped(sid: number, machine: Machine): void {
     const view = this.ghost.server(sid);
     const { applied } = machine;
-    // A leader may commit in the same step in which it steps down.
+    // Check the last commits of a leader first: it may commit and step down while handling one event.
     if (view.leads === machine.epoch && applied > view.applied)
       state.applied(this.ghost, view, applied, machine.digest);
-    // The same server may lead the next epoch too, in which it is not established yet.
+    // Forget the leadership if the role or the epoch has changed: a re-elected leader must be established again.
     if (machine.role !== 'leading' || machine.epoch !== view.leads) view.leads = undefined;
     if (machine.role === 'leading' && view.leads === undefined && machine.isServing)
       epochs.serves(this.ghost, sid, machine.epoch);
-    // The server has closed its leader connection, although the network may not have reported that yet.
+    // A looking or leading server has closed its connection to the old leader, even if the network has yet to report
+    // it.
     if (machine.role === 'looking' || machine.role === 'leading') view.servesOn = undefined;
     if (applied !== view.applied) state.applied(this.ghost, view, applied, machine.digest);
     const { electsBy } = machine;

@@ -29,12 +29,13 @@ export function activated(ghost: Ghost, view: ServerView, config: EnsembleConfig
  * announce it in an election, and then fail before it sends COMMIT.
  */
 function inferCommit(ghost: Ghost, view: ServerView, config: EnsembleConfig): void {
-  // A leader versions the first configuration with its epoch, and sends no packet if it alone is a quorum. It may also
-  // have inherited the version from a leader that was never established.
+  // Find the leader that versioned the initial configuration. If it alone is a quorum, no packet reveals it. The
+  // version is the start of its epoch, or is inherited from a leader that was never established.
   const epoch = Math.max(epochOf(config.version), view.history.currentEpoch);
   const alone = counterOf(config.version) === 0 ? leadsAlone(ghost, view.sid, epoch) : undefined;
   if (alone !== undefined) alone.config = config;
-  // A one-server quorum may log a transaction, and so count as established, before its configuration is on disk.
+  // A leader that alone is a quorum may be established before its configuration reaches the disk, so record that
+  // configuration as committed now.
   if (alone?.isEstablished === true) ghost.configure(config);
   for (const attempts of ghost.attempts.values())
     for (const attempt of attempts.values())

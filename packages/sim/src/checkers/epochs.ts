@@ -41,7 +41,7 @@ export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
 export function leadsAlone(ghost: Ghost, sid: number, epoch: number): Attempt | undefined {
   const view = ghost.server(sid);
   if (!ghost.hasQuorum((each) => each === view)) return undefined;
-  // With weights, a server that alone is a quorum may still have followed another leader in this epoch.
+  // Skip a server that follows another leader in this epoch. With weights, even a one-server quorum may do so.
   if ((ghost.promisedTo.get(epoch) ?? sid) !== sid) return undefined;
   announced(ghost, view, epoch);
   return ghost.attempt(epoch, sid);
@@ -137,7 +137,7 @@ export function sentNewLeader(ghost: Ghost, attempt: Attempt): void {
 /** Checks the last zxid that a server reports in a vote or an ACKEPOCH against its disk. */
 export function checkClaim(ghost: Ghost, view: ServerView, where: string, claimed: number): void {
   const { last, currentEpoch } = view.history;
-  // currentEpoch may have become durable in this very event, before the regular disk check.
+  // Recheck whether a wiped server has recovered: it may have stored currentEpoch since its disk was last checked.
   if (view.hasLostData) currentEpochChanged(ghost, view, currentEpoch);
   if (view.hasLostData) {
     if (claimed > 0 || (claimed === 0 && view.hasForgotten))
@@ -227,7 +227,7 @@ export function establish(ghost: Ghost, attempt: Attempt): void {
       `server ${leader} leads epoch ${epoch}, but its durable currentEpoch is ${view.history.currentEpoch}`,
     );
   }
-  // The ACKs of NEWLEADER may arrive late, after a newer leader has committed more.
+  // Require only the commits made before this leader had its quorum: a newer leader may have committed more since.
   const needed = attempt.committedAtQuorum ?? ghost.lastCommitted;
   if (needed > initialLast || !ghost.hasHistory(view, needed)) {
     ghost.fail(
@@ -351,7 +351,7 @@ export function checkMonotone(
 export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: number): void {
   // The epoch files of a corrupt disk, or of another ensemble's disk, cannot be checked.
   if (view.isDamaged && !view.hasLostData) return;
-  // A leader that alone is a quorum received no ACKEPOCH.
+  // Find the epoch's leader by its ACKEPOCHs or, if it alone is a quorum and received none, by its establishment.
   const leader = ghost.promisedTo.get(epoch) ?? ghost.established.get(epoch);
   if (leader === undefined || leader === view.sid) return;
   const attempt = ghost.attempt(epoch, leader);

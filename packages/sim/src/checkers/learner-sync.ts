@@ -57,7 +57,7 @@ export class LearnerSync {
     ghost.mark('TRUNC over several log files', truncated.length > 1);
   }
 
-  /** NEWLEADER ends the transfer of the history. */
+  /** Called at NEWLEADER, which ends the transfer of the history to the learner. */
   #accepts(): void {
     const ghost = this.#ghost;
     this.#stage = 'accepting';

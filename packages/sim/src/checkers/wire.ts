@@ -164,13 +164,15 @@ export class WireAuditor implements NetworkWatcher {
       case 'newLeader':
         if (attempt === undefined) return;
         attempt.config ??= configIn(packet);
-        // A leader that alone was a quorum activated the first configuration before it sent any packet.
+        // Record the initial configuration as committed: a leader that alone is a quorum activates it without any
+        // packet.
         if (attempt.isEstablished && ghost.isNewer(attempt.config) && counterOfZxid(attempt.config.version) === 0)
           ghost.configure(attempt.config);
         checkLeaderKey(ghost, attempt);
         return epochs.sentNewLeader(ghost, attempt);
       case 'snap':
-        // A zxid of the leader's own epoch proves it established. For a one-server quorum, no earlier packet does.
+        // A leader that sends a zxid of its own epoch is established. If it alone is a quorum, this is the first
+        // evidence.
         if (attempt?.isEstablished === false && epochOfZxid(packet.zxid) === attempt.epoch)
           epochs.establish(ghost, attempt);
         return;

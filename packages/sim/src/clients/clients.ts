@@ -58,7 +58,7 @@ interface Waiting {
 }
 
 const connectionLossError = -4;
-/** Reconfig errors, as the coverage points name them. */
+/** Names of reconfig error codes in the simulator's coverage report. */
 const refusals = new Map<number, string>([
   [errorCodes.ReconfigInProgress, 'another is pending'],
   [errorCodes.NewConfigNoQuorum, 'its voters are not connected'],
@@ -97,7 +97,7 @@ export class SimClient extends ClientSession {
   }
 
   protected override lost(): void {
-    // Apache learners would mismatch replies if xids were reused.
+    // Restart xids at 1 only without Apache members, whose learners mix up replies with equal xids.
     if (this.world.knobs.xidsRestart > 0 && this.world.knobs.apache === 0) this.#nextXid = 1;
     const waiting = this.#waiting;
     this.#waiting = undefined;

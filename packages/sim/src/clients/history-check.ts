@@ -86,7 +86,7 @@ function checkRead(ghost: Ghost, done: Done): void {
 function checkRecency(ghost: Ghost, all: readonly Done[], writes: readonly Done[]): void {
   const syncs = new Map<bigint, Done>();
   for (const done of all) {
-    // NoNode counts as a read result.
+    // Skip requests without a reply. Error replies such as NoNode are checked like any other read result.
     if (done.outcome === 'unknown' || done.zxid <= 0) continue;
     if (done.op.kind === 'sync') syncs.set(done.session, done);
     const sync = syncs.get(done.session);

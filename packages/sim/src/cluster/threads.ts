@@ -89,7 +89,7 @@ class SimThread implements EndOwner {
   }
 
   checkFence(): void {
-    // Nothing to check: a client thread sends only data that the main thread has already cleared for sending.
+    // No durability check is needed: a client thread sends only data that the main thread has already checked.
   }
 
   input(input: InputBody): void {

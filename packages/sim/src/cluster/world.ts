@@ -19,7 +19,7 @@ export interface World {
   readonly trace: Trace;
   readonly knobs: Knobs;
   readonly config: EnsembleConfig;
-  /** The configuration with which a server is set up. */
+  /** The ensemble configuration that server `sid` has before its first start. */
   configFor(sid: number): EnsembleConfig;
   readonly kind: MachineKind;
   readonly auditor: Auditor;

@@ -38,7 +38,7 @@ export class Drills {
   readonly #random: Random;
   #fast: Scheduler | undefined;
 
-  /** `number`: 1-based index into `workloads`, or 0 to run none. */
+  /** `number` selects the targeted workload (drill): a 1-based index into `workloads`, or 0 for none. */
   constructor(number: number, random: Random) {
     this.#number = number;
     this.#random = random;

@@ -18,7 +18,7 @@ export class Probe extends ModelClient {
   }
 
   protected override expectAnswer(): void {
-    // Starts no reply timeout: `Drill.settle` reports overdue replies.
+    // This test client has no reply timeout of its own: `Drill.settle` reports overdue replies.
   }
 
   protected override lost(): void {

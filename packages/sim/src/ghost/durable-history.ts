@@ -156,7 +156,7 @@ export class DurableHistory {
     for (const [path, file] of this.#disk.durableNames) {
       const { log, snapshot } = this.#nameOf(path);
       if (log !== undefined && !this.#disk.mayVanish(path)) {
-        // While a shorter copy is about to replace a log, only the records in both are safe.
+        // If an unsynced rename replaces a log with a truncated copy, only the records in both files are durable.
         const copy = this.#disk.names.get(path)!;
         const isCut = copy !== file && this.#read(copy).txns.length < this.#read(file).txns.length;
         logs.push({ zxid: log, file: isCut ? copy : file });

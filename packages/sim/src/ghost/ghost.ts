@@ -44,7 +44,7 @@ export interface Attempt {
   committedAtQuorum: number | undefined;
   /** The last zxid that earlier epochs had committed when this leader was established. */
   committedBefore: number | undefined;
-  /** The leader's session key; undefined before NEWLEADER, and for an Apache leader. */
+  /** The leader's key for session passwords; undefined before NEWLEADER, and for an Apache leader. */
   key: string | undefined;
 }
 
@@ -133,7 +133,7 @@ export class Ghost {
     if (condition) this.marks.add(name);
   }
 
-  /** Records a computed name if it is a coverage point. */
+  /** Counts `name` as reached if it is a known coverage point, and ignores it otherwise. */
   markIfKnown(name: string): void {
     if (isMark(name)) this.marks.add(name);
   }

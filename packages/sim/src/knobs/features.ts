@@ -14,13 +14,13 @@ export interface Features {
   /** Hard quotas on the subtree of the model clients; 0 for none. */
   readonly quotaNodes: number;
   readonly quotaBytes: number;
-  /** 1: model clients change ACLs. */
+  /** If 1, the model-checked clients also send setACL requests. */
   readonly aclChanges: number;
-  /** 1: the super user keeps changing the access rules for model clients. */
+  /** If 1, the superuser keeps changing the access rules that apply to the model-checked clients. */
   readonly accessRules: number;
   /** If positive, the tree starts with the node `wornPath`, which has only this many sequence numbers left. */
   readonly sequencesLeft: number;
-  /** 1: a server without a quorum serves reads. */
+  /** If 1, read-only mode is enabled: a server without a quorum serves reads. */
   readonly readOnly: number;
   /** 1: clients count their xids from 1 on each connection, as kazoo does. */
   readonly xidsRestart: number;

@@ -29,13 +29,13 @@ export interface Knobs extends Features {
   readonly counterMax: number;
   /** Extra servers outside the initial configuration, which a reconfig can add. */
   readonly joiners: number;
-  /** Number of reconfig steps in the plan. */
+  /** Number of reconfigurations that a random run plans. */
   readonly reconfigs: number;
   /** Bit mask of the simulated Apache members: 1 for A, 2 for B, 4 for C, and so on. */
   readonly apache: number;
   /** ZooKeeper release that the Apache members imitate: 35, 38 or 39 for 3.5, 3.8 or 3.9. */
   readonly apacheRelease: number;
-  /** Client threads per server. With threads, model clients also poll nodes. */
+  /** Client I/O threads per server. If above 0, simulated clients also repeat reads, to exercise the reply caches. */
   readonly threads: number;
   /** Percentage of deliveries that carry only part of the available bytes. */
   readonly splitDelivery: number;

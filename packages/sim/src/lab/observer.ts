@@ -134,7 +134,7 @@ class ServerObserver {
       clockSpeed: clock.speed,
       clockOffsetMs: clock.wallOffsetMs,
     } as const;
-    // A leader logs a transaction one event loop turn before the checkers record its proposal.
+    // Show only transactions that the checkers know: a leader logs one an event loop turn before they record it.
     const logged = machine === undefined ? 0 : this.#proposals.knownUpTo(machine.logged);
     const held = this.#history.get([history.last, history.base, logged, machine?.applied, ghost.lastCommitted], () => ({
       applied: hex(machine?.applied ?? 0),

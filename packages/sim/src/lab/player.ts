@@ -155,7 +155,7 @@ function performAll(timeline: Timeline, statements: readonly string[]): string |
   for (const statement of statements) commandOf(statement, 0);
   for (const statement of statements) {
     const problem = timeline.perform(statement);
-    // An invariant violation is reported in the state, not as a failed statement.
+    // Stop at an invariant violation without an error: the displayed ensemble state reports it.
     if (timeline.state.violation !== undefined) break;
     if (problem !== undefined) return `${statement}: ${problem}`;
   }

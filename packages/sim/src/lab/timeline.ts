@@ -44,7 +44,7 @@ export interface Flight {
 }
 
 const stepPattern = /^step (\d+)(?: of (.+))?$/;
-/** Statements that only let time pass. */
+/** Matches the scenario statements that only wait or check, and inject no request or fault. */
 const waitPattern = /^(run|settle|elect|await|expect|mark|step \d+$)/;
 /** Characters of the scenario limit reserved for a `step 100000 of ` prefix and one more `step` statement. */
 const stepRoom = 32;

@@ -159,7 +159,7 @@ const outcomeOf = (txn: Txn): Outcome => ({
   path: 'path' in txn ? txn.path : '',
 });
 
-/** Describes a transaction in the form that `performed` returns. */
+/** Formats a committed transaction as text, for comparison with the reference model's prediction. */
 function describeTxn(txn: Txn): string {
   switch (txn.kind) {
     case 'multi':
@@ -282,7 +282,7 @@ function checkSessions(
   sessionMs: number,
 ): void {
   for (const { session, written, expiredAt } of lostSessions) {
-    // A session that is still local ends as soon as its client moves or its server changes its role.
+    // Check the timeout of global sessions only: a local one ends when its client moves or its server changes role.
     if (written === undefined || written.zxid < (model.sessions.get(session)?.from ?? Infinity)) continue;
     const livedMs = expiredAt - written.asked.at;
     const isClosed = asked.some((one) => one.session === session && one.question.kind === 'close');

@@ -62,7 +62,7 @@ const learning: readonly PacketName[] = ['trunc', 'trunc', 'snap', 'newLeader'];
 
 const faultGroups: readonly Group[] = [
   { name: 'crash', kinds: ['kill', 'power', 'crashPoint', 'crashPoint', 'killPoint', 'allDown'], runs: 85, most: 5 },
-  // A server crashes during synchronization.
+  // Crashes and I/O errors, triggered while a learner synchronizes with its leader.
   { name: 'edge', kinds: ['crashPoint', 'killPoint', 'ioError'], runs: 40, most: 3, at: learning },
   { name: 'net', kinds: ['cut', 'oneWay', 'isolate', 'isolate', 'reset', 'stall', 'hold'], runs: 85, most: 5 },
   { name: 'narrow', kinds: ['narrow'], runs: 10, most: 2 },
@@ -141,7 +141,7 @@ function drawPacket(random: Random, events: number, packets?: readonly PacketNam
   return { kind: 'packet', name: random.pick(packets ?? interesting), nth: 1 + random.below(range), later };
 }
 
-/** A triggered step. `near`: sender and receiver of the triggering packet. */
+/** A planned fault or request that is now due. `near`: sender and receiver of the packet that triggered it. */
 export interface Due {
   readonly step: Step;
   readonly near: readonly number[];

@@ -15,9 +15,9 @@ export type Tier = 'small' | 'long';
 export interface RunKnobs extends Knobs {
   /** Number of events over which the run's faults and requests are spread. */
   readonly events: number;
-  /** Number of events after which all faults are healed; 0 for `events`. */
+  /** Number of events after which all faults are healed; 0 means the run's full length, `events`. */
   readonly endAt: number;
-  /** 1: no faults until all clients are connected. */
+  /** If 1, no fault is injected until all clients are connected. */
   readonly calm: number;
   /** Targeted workload to run first. 1: first epochs; 2: handovers; 3: read caches; 4: races; 0: none. */
   readonly drill: number;
@@ -25,7 +25,7 @@ export interface RunKnobs extends Knobs {
   readonly clients: number;
   /** Number of model clients, which pipeline requests, use watches and ACLs, and are checked against a tree model. */
   readonly visitors: number;
-  /** 1: one client writes continuously, also while servers recover. */
+  /** If 1, one client writes continuously, even while servers recover. */
   readonly writer: number;
   /** Percentage of writes after which another client syncs and reads. */
   readonly echoes: number;
@@ -33,9 +33,9 @@ export interface RunKnobs extends Knobs {
   readonly newsAsked: number;
   /** Session timeout of all clients, in ticks. */
   readonly sessionTicks: number;
-  /** 1: before healing, check that a bare quorum can serve (invariant 44). */
+  /** If 1, the run checks that a bare quorum can serve before all faults are healed (invariant 44). */
   readonly core: number;
-  /** 1: at the end all clients disconnect, and their sessions must expire. */
+  /** If 1, all clients disconnect at the end of the run, and their sessions must expire. */
   readonly idle: number;
   /** The server that loses power after its disk operation number `crashAt`; 0 for none. */
   readonly crashServer: number;

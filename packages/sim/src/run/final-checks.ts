@@ -94,7 +94,7 @@ function readBack(
   const { ghost } = cluster.auditor;
   const multis = workload.everyClient.flatMap(({ history }) => history.filter(({ op }) => op.kind === 'multi'));
   const reader = workload.addClient(readerId);
-  // A local session starts with no transaction to bring its server up to date, so demand the last committed zxid.
+  // Make the reader wait for an up-to-date server: opening a local session commits nothing that would ensure this.
   if (cluster.knobs.localSessions > 0) reader.requireZxid(ghost.lastCommitted);
   const all = [...expected.map(({ path }) => path), ...multis.flatMap(({ op }) => [op.path, op.path + twin])];
   // Retries, because an epoch rollover may drop the reads.
@@ -102,7 +102,7 @@ function readBack(
     for (const path of all) if (valueIn(reader, path) === 'unreadable') reader.submit({ kind: 'get', path });
     // A long run leaves thousands of nodes, which are read one by one.
     cluster.runUntil(() => reader.isIdle, convergenceMs + readMs * all.length);
-    // The ensemble may have converged on disks that are too slow for a leader to survive.
+    // If reads still fail, stop injecting long stalls: they may depose every leader, even after convergence.
     if (!reader.isIdle || all.some((path) => valueIn(reader, path) === 'unreadable')) cluster.scheduler.endStalls?.();
   }
   for (const { path, value } of expected) {

@@ -45,7 +45,8 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
     client.servers = core;
     if (!client.isConnected || !core.includes(client.server)) client.reconnect();
   }
-  // Half of the runs test liveness with a sync: after a write in a new epoch, the minority would never get TRUNC.
+  // Half of the runs probe with a sync instead of a write, so that the minority can later rejoin by TRUNC. After a
+  // write in the new epoch, it would not get one.
   const op: ClientOp = random.chance(50) ? { kind: 'set', path: '/a', value: 'core' } : { kind: 'sync', path: '/a' };
   waitForService(cluster, core, clients, isCore, op);
   for (const client of clients) client.servers = everyone;

@@ -24,7 +24,7 @@ export class Monitors {
       handover.stepped(sid, machine, cluster.node(sid).clock.mono(queue.now));
       if (machine.epoch === epochs[sid]) return;
       epochs[sid] = machine.epoch;
-      // A looking server has only loaded its currentEpoch at startup, not newly entered it.
+      // Check the history id of a server that has entered an epoch. A LOOKING one has only loaded its epoch from disk.
       if (machine.role !== 'looking') this.#historyId.entered(auditor.ghost.server(sid), machine.epoch);
     };
   }

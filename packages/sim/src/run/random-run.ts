@@ -95,7 +95,7 @@ class RandomRun {
       scheduler: (stream) => drills.pace(drawScheduler(stream, delayMaxMs, events * 2)),
       ...(note && { note }),
     });
-    // Allow more overrun of the zxid counter limit: in a long run, more requests pile up while there is no leader.
+    // Let a leader exceed its per-epoch transaction limit by more in long runs, where more requests queue up.
     if (tier === 'long') this.#cluster.auditor.ghost.counterSlack *= 10;
     const plan = drawPlan(random.stream('plan'), this.#knobs);
     this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));

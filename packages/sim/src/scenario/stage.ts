@@ -15,7 +15,7 @@ import { ScenarioScheduler } from './scheduler.ts';
 import { Transcript } from './transcript.ts';
 import type { SentPacket } from './transcript.ts';
 
-/** A statement failed. The runner adds the line number. */
+/** Thrown when a scenario statement fails, such as an unmet `expect`. The runner adds the line number. */
 export class Unmet extends Error {
   override readonly name = 'Unmet';
 }

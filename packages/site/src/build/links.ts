@@ -22,6 +22,6 @@ export function deadLinks(files: Files): string[] {
   );
 }
 
-/** Quotes in text are escaped, so only real attributes match. */
+/** The values of an attribute in an HTML page. A regex suffices, because quotes in text are escaped. */
 const valuesOf = (html: string, attribute: string): string[] =>
   [...html.matchAll(new RegExp(` ${attribute}="([^"]*)"`, 'g'))].map(([, value]) => value);

@@ -34,7 +34,7 @@ export function makeSite(root: string, scripts: Files, generated: Documents = ne
     const menu = menuOf(root, language);
     const pages = [explorerPage(language)];
     const sources = new Set(['README.md', ...menu.flatMap(({ entries }) => entries.map(({ source }) => source))]);
-    // Iteration includes the linked sources that pageFor adds.
+    // `sources` grows during this loop, as rendering a page adds the files that it links to.
     for (const source of sources) {
       if (isImage(source)) files.set(source, readFileSync(join(root, source)));
       else pages.push(pageFor(root, generated, source, language, (linked) => sources.add(englishOf(linked))));
@@ -88,7 +88,7 @@ function pageFor(
     if (target === undefined) return link;
     if (generated.has(target.source) || exists(root, target.source)) found(target.source);
     if (isImage(target.source)) return urlTo(target.source);
-    // Translations have different anchors, so the link's target determines the language.
+    // Link to the language version that the author named, because a translation has different anchors.
     const hasTwin = sourceIn(root, target.source, 'zh-CN') !== englishOf(target.source);
     return urlTo(pageOf(target.source, hasTwin ? languageOf(target.source) : language)) + target.anchor;
   };

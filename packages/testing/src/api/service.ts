@@ -88,7 +88,7 @@ export abstract class TestService implements AsyncDisposable {
     this.world.drop(client);
   }
 
-  // Faults, time, events.
+  // Fault injection, the virtual clock and server events.
 
   /** Injects faults into requests. */
   get faults(): FaultInjector {

@@ -107,7 +107,7 @@ export class TestEnsemble extends TestService {
       .join(',');
   }
 
-  // Members.
+  // Looking up members of the ensemble.
 
   /** Returns a member by its id. */
   member(member: MemberRef): TestMember {

@@ -61,7 +61,7 @@ export class TestMember {
   pause(): void {
     this.#server.pause();
   }
-  /** Ends `pause`. */
+  /** Lets a server that `pause` has frozen run again. */
   resume(): void {
     this.#server.resume();
   }

@@ -86,7 +86,7 @@ export class TestServer extends TestService {
     return this.connectString;
   }
 
-  // Starting and stopping.
+  // Starting and stopping the server.
 
   /** True while the server runs; false after `stop` or `kill`. */
   get isUp(): boolean {
@@ -120,7 +120,7 @@ export class TestServer extends TestService {
     this.#server.pause();
   }
 
-  /** Ends `pause`. */
+  /** Lets a server that `pause` has frozen run again. */
   resume(): void {
     this.#server.resume();
   }

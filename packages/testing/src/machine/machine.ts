@@ -83,7 +83,7 @@ export class Machine {
     return this.engine !== undefined;
   }
 
-  // Start and stop.
+  // Starting and stopping the server.
 
   /** Recovers the state from the disk and starts the server. */
   start(): void {

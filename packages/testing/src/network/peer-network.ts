@@ -77,7 +77,7 @@ export class PeerNetwork {
     }
   }
 
-  // Connections.
+  // Opening connections between members.
 
   dial(from: number, dial: number, port: PeerPort, { host }: PeerAddress): void {
     const to = [...this.#machines.keys()].find((sid) => hostOf(sid) === host) ?? 0;

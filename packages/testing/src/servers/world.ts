@@ -97,7 +97,7 @@ export class World {
     throw new Error("this server uses real time; start with { clock: 'virtual' } to move time in the test");
   }
 
-  // Faults and events.
+  // Fault injection and server events.
 
   get faults(): FaultInjector {
     return this.#faults;

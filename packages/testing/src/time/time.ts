@@ -12,7 +12,7 @@ const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as con
 
 export function milliseconds(duration: Duration): number {
   if (typeof duration === 'number') {
-    // Also rejects NaN, with which no timer would ever fire.
+    // Written as `>= 0` so that NaN is rejected too: no timer would ever fire with it.
     if (duration >= 0) return duration;
     throw new TypeError(`${duration}: a duration must be a number of ms that is not negative`);
   }

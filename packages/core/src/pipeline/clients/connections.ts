@@ -14,7 +14,7 @@ import { refuseClient } from '../context/reply.ts';
 
 type Of<K extends Input['kind']> = Extract<Input, { kind: K }>;
 
-/** The other parts of the pipeline, see pipeline.ts. */
+/** The pipeline components that connection handling calls; pipeline.ts wires them up. */
 export interface ConnectionParts {
   readonly ctx: Context;
   readonly ordering: Ordering;
@@ -33,7 +33,7 @@ export class Connections {
   #dirty: Connection[] = [];
   /** The last completed disk operation at the time replies were last flushed. */
   #durable: DiskOp = 0;
-  /** Connections stalled on output whose backlog the last flush emptied. */
+  /** Connections that were paused for unsent replies, and can resume because the last flush sent them all. */
   #taken: Connection[] = [];
   #isResumeDue = false;
 
@@ -57,7 +57,7 @@ export class Connections {
     if (connection === undefined) return;
     const { stats } = this.#ctx;
     stats.bytesReceived += end - start;
-    // Reject on the first bytes, not on open: the connection may carry a four-letter word, which every role answers.
+    // Reject a client at its first bytes, not on connect: it may send a four-letter word, which every role answers.
     const { ordering, admission } = this.#parts;
     const isClosed = ordering.kind === 'closed' && !this.#isHeld;
     if (isClosed) stats.closedWithoutLeader++;
@@ -231,7 +231,7 @@ export class Connections {
     return kept;
   }
 
-  /** Adopts a connection from the previous role. Its requests wait until `resume`. */
+  /** Takes over a client connection kept open across a leader handover. Its requests wait until `resume`. */
   keep(connection: Connection): void {
     const { stalled, memory, sessions } = this.#ctx;
     const { session } = connection;

@@ -16,7 +16,7 @@ import { LocalSessions, asksForEphemeral } from './local-sessions.ts';
 import type { Proposals } from '../writes/proposals.ts';
 import { replyToHandshake, refuseClient, refuseSession } from '../context/reply.ts';
 
-/** The other parts of the pipeline, see pipeline.ts. */
+/** The pipeline components that session handling calls; pipeline.ts wires them up. */
 export interface SessionParts {
   readonly ctx: Context;
   readonly admission: Admission;
@@ -170,7 +170,7 @@ export class Sessions {
     proposals.openSession(undefined, id, 0, timeoutMs);
   }
 
-  // Expiry and closing.
+  // Expiring and closing sessions.
 
   /** Expires timed-out local sessions and, on a leader or standalone server, global ones. */
   expire(): void {

@@ -125,7 +125,7 @@ export class Connection {
   stashLength = 0;
   /** Why reading is paused: too many outstanding requests, unread replies, or the work budget of this turn. */
   stalled: 'no' | 'outstanding' | 'output' | 'turn' = 'no';
-  /** Time since which the requests in the input buffer have waited for writes in flight. */
+  /** Time at which the connection was paused because too many writes were in flight. */
   stalledAt: number | undefined;
   spent = 0;
   spentAt = 0;

@@ -76,7 +76,7 @@ export class WorkBudget {
     this.#askForTurn();
   }
 
-  /** Charges a worker for the units used since `spent` was `before`. */
+  /** Charges `worker` for the work units used since this budget's `spent` counter had the value `before`. */
   charge(worker: Worker, before: number): void {
     worker.spent = this.recent(worker) + this.spent - before;
     worker.spentAt = this.#turn;

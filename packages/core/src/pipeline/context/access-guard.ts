@@ -15,7 +15,7 @@ export class AccessGuard {
   readonly #state: State;
   readonly #permissions: Permissions;
   readonly #roster: RosterView;
-  /** On a leader: the rules after all writes in flight, which are ordered before the next write. */
+  /** On a leader: the access rules as they will be once all writes in flight are applied. New writes must pass them. */
   #proposed: AccessRules | undefined;
 
   constructor(state: State, permissions: Permissions, roster: RosterView) {
@@ -62,7 +62,7 @@ export class AccessGuard {
     return next.document.allowLockOut === true || this.#manages(next, identities) ? 0 : errorCodes.InvalidAcl;
   }
 
-  /** Tracks a proposed change of the rules. A multi cannot change them. */
+  /** Tracks a proposed transaction that changes the access rules. A multi cannot change them. */
   proposed(txn: Txn): void {
     if (txn.kind !== 'create' && txn.kind !== 'setData' && txn.kind !== 'delete') return;
     if (txn.path === accessPath) this.#proposed = txn.kind === 'delete' ? undefined : AccessRules.from(txn.data);

@@ -58,7 +58,7 @@ export class Audit {
 
   constructor(parts: AuditParts, report: (event: AuditEvent) => void) {
     this.#parts = parts;
-    // All events pass through here, so this is the only place that has to redact secrets.
+    // Redact secrets in this one callback, through which every audit event passes.
     this.#report = ({ identities, acl, ...event }) => {
       parts.work.spend(costs.audited);
       report({
@@ -90,7 +90,7 @@ export class Audit {
     this.#report({ operation: 'expireSession', session, code: 0 });
   }
 
-  /** Remembers a client's write until `refused` or `committed`. Does not advance `body`. */
+  /** Remembers a client's write, to audit it once it is refused or committed. Does not advance `body`. */
   asked(connection: Connection, opcode: number, body: JuteReader): void {
     if (!operations.has(opcode)) return;
     const { session, address, identities } = connection;
@@ -98,7 +98,7 @@ export class Audit {
     this.#remember(connection, { author, ...actionsIn(opcode, body) });
   }
 
-  /** Remembers a write forwarded by a learner until `committed`. */
+  /** Remembers a write forwarded by a learner, to audit it once it is committed. */
   forwarded({ session, opcode, body }: ForwardedRequest, identities: readonly Identity[]): void {
     if (!operations.has(opcode)) return;
     const address = identities.find(({ scheme }) => scheme === 'ip')?.id ?? '';

@@ -9,7 +9,7 @@ import type { ReadView } from '../../tree/read-view.ts';
 import { PendingDigest } from './pending-digest.ts';
 import type { DigestedNode, Stamp, StoredOwner } from './pending-digest.ts';
 
-/** Pending state of a node. Only the write in `stamp` mutates it, so that a failed multi can be rolled back. */
+/** A node's state after the writes in flight. Each write changes its own copy, so a failed multi can be undone. */
 export interface PendingNode extends DigestedNode {
   /** The last write in flight that changed this node, if any. */
   stamp: Stamp | undefined;
@@ -55,8 +55,8 @@ export class Outstanding {
   readonly #changed = new ChurnMap<string, PendingNode>();
   /** Sessions with a closeSession in flight. Their nodes count as deleted, even without an entry in `#changed`. */
   readonly #ending = new Set<bigint>();
-  // Undo log of the current request: each changed path once. `#before` and `#contributed` are parallel to it. They are
-  // reused, and valid only up to its length.
+  // Undo log of the current request: each changed path once. `#before` and `#contributed` are parallel arrays, which
+  // are reused and valid only up to `#paths.length`.
   #paths: string[] = [];
   #before: (PendingNode | undefined)[] = [];
   /** Digest contribution of each path before the current request. */
@@ -74,7 +74,7 @@ export class Outstanding {
     return this.#changed.size;
   }
 
-  /** Stops sending digests with proposals for the rest of this role. */
+  /** Stops sending tree digests with proposals until this server stops leading. */
   distrustDigest(): void {
     this.#digest = undefined;
   }

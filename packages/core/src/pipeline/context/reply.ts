@@ -41,7 +41,6 @@ export function replyHeader(ctx: Context, connection: Connection, xid: number, z
   endReply(ctx, connection, beginReply(connection, xid, zxid, err), 0);
 }
 
-/** Writes a watch event. */
 export function sendEvent(ctx: Context, connection: Connection, type: number, path: string, zxid: Zxid): void {
   const out = connection.link.out;
   const frame = out.length;

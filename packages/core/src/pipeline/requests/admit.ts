@@ -127,7 +127,7 @@ export class Admission {
     if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
 
-  /** Returns where the first frame that was not handled begins. */
+  /** Handles the complete frames in the range, and returns the offset of the first unhandled byte. */
   #frames(connection: Connection, bytes: Uint8Array, start: number, end: number): number {
     const { work } = this.#ctx;
     let at = start;

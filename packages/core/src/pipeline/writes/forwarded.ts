@@ -17,8 +17,8 @@ const partsOf = (txn: Txn): readonly Txn[] => (txn.kind === 'multi' ? txn.parts 
 
 /** Checks that a transaction's type fits the request. The cxid is not enough: server-made transactions have one too. */
 export function suits({ connection, opcode, partOpcodes, body }: Forwarded, txn: Txn): boolean {
-  // A leader on an early Corral release, treated like an Apache one, may commit a write before it answers the barrier
-  // sync that precedes the write.
+  // An early Corral release as leader may commit a write before it answers the sync sent ahead of it (the barrier).
+  // Such a leader is treated like an Apache one.
   if ((connection.barrier === 'sent' && body === undefined) || !canBecome(opcode, txn)) return false;
   if (txn.kind !== 'multi') return true;
   return txn.parts.length === partOpcodes?.length && txn.parts.every((part, i) => canBecome(partOpcodes[i], part));

@@ -204,7 +204,7 @@ export class LearnerSide {
     this.#unstall();
   }
 
-  /** Creates and closes a session, to get two harmless transactions whose digests can be compared. */
+  /** Creates and closes a session. The digests of these two harmless transactions show if the tree has diverged. */
   requestDigests(): void {
     const id = newSessionId(this.#ctx);
     this.#body.clear();

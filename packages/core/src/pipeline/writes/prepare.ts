@@ -79,7 +79,7 @@ export function createsEphemeral(body: JuteReader): boolean {
   return ephemeralFlags.has(body.int());
 }
 
-/** Picks the error for a client's deleteContainer: true for Unimplemented, false (system node) for BadArguments. */
+/** Clients may not send deleteContainer. True if the error is Unimplemented; a system node gets BadArguments. */
 export function isClientsDeleteContainer(body: JuteReader): boolean {
   const path = body.text();
   if (path === null) throw new ProtocolError('the deleteContainer request has no path');

@@ -40,7 +40,7 @@ const listedBytesMax = 65536;
 const asTxn = (prepared: Txn | number): Txn =>
   typeof prepared === 'number' ? { kind: 'error', code: prepared } : prepared;
 
-/** The other parts of the pipeline, see pipeline.ts. */
+/** The pipeline components that the leader's write path calls; pipeline.ts wires them up. */
 export interface ProposalParts {
   readonly ctx: Context;
   readonly admission: Admission;
@@ -264,7 +264,7 @@ export class Proposals {
     return { kind: 'setData', code: 16, path: systemPaths.config, data, version: -1 };
   }
 
-  // Proposing and applying.
+  // Proposing transactions, and applying them once committed.
 
   #begin(): void {
     this.#admittedAt = this.#ctx.host.probe?.stamp?.('admitted') ?? 0;

@@ -65,7 +65,7 @@ export class Election {
     return this.#poll.hasJoinedOthers;
   }
 
-  /** Time of the next required tick. */
+  /** Time of the election's next timeout, when `tick` must be called. */
   get deadline(): number {
     return this.#isLooking ? this.#poll.deadline : Infinity;
   }

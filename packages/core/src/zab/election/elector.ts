@@ -1,4 +1,4 @@
-// Wires up a member's election, its connections and its guards.
+// Wires up a member's leader election, its connections on the election port, and the operator overrides.
 
 import { zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification } from '@corral/protocol';
@@ -16,7 +16,7 @@ export interface ElectorOptions {
   readonly host: EnsembleHost;
   /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
-  /** Allocates a dial id, unique across the election and quorum ports. */
+  /** Allocates an id for an outgoing connection attempt, unique across the election and quorum ports. */
   readonly nextDial: () => number;
   /** Returns the number of the last completed disk operation. */
   readonly durable: () => DiskOp;
@@ -91,7 +91,7 @@ export class Elector {
     this.guards.tick();
   }
 
-  /** Time of the next required tick. */
+  /** Time of the next timeout of the election or its connections. */
   get deadline(): number {
     return Math.min(this.election.deadline, this.mesh.deadline);
   }

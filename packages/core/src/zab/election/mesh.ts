@@ -35,7 +35,7 @@ export interface ElectionMeshOptions extends DialOptions {
 }
 
 export class ElectionMesh {
-  /** Time of the next required tick. */
+  /** Time of the next connection timeout or connection attempt. */
   deadline = Infinity;
   readonly #o: ElectionMeshOptions;
   readonly #peers: Peers;

@@ -25,7 +25,7 @@ export interface Peer {
 
 export interface DialOptions {
   readonly quorums: () => Quorums;
-  /** Allocates a dial id, unique across the election and quorum ports. */
+  /** Allocates an id for an outgoing connection attempt, unique across the election and quorum ports. */
   readonly nextDial: () => number;
   readonly dial: (dial: number, addresses: readonly PeerAddress[]) => void;
   /** Returns a uniform random number in [0, 1). */

@@ -74,7 +74,7 @@ export class Poll {
     this.#check(now);
   }
 
-  /** Time of the next required tick. */
+  /** Time of the election's next timeout, when `tick` must be called. */
   get deadline(): number {
     return Math.min(this.#silenceAt, this.#finalizeAt, this.#memory.split.at);
   }
@@ -112,7 +112,8 @@ export class Poll {
     }
     const vote = validator.voteIn(from, notification);
     if (vote === undefined || !validator.isPlausible(from, vote.round, this.round)) return;
-    // Peers ignore the round of a server without a candidate, so such a server adopts even a lower round.
+    // Drop a vote of an older round, unless this server has no candidate: then peers ignore its round, and it may go
+    // back.
     if (vote.round < this.round && this.#proposal !== undefined) {
       if (candidacy.isCounted) this.answer(from);
       return;
@@ -180,7 +181,8 @@ export class Poll {
     const own = this.#proposal;
     if (!this.#isEligible(vote.leader) || failed.isInBackoff(vote.leader, now)) return false;
     const isGivenUp = own !== undefined && failed.isInBackoff(own.leader, now);
-    // Ignore a candidate's weight of 0 if another voter backs it: a proposed configuration must give it weight.
+    // Ignore that a candidate has weight 0 if another voter backs it: that voter must know a proposed configuration in
+    // which the candidate has weight.
     const weight = from !== vote.leader && this.#o.quorums().isVoter(vote.leader) ? (): number => 1 : this.#weight;
     return isBetter(vote, isGivenUp ? { ...own, leader: -1 } : own, weight);
   }

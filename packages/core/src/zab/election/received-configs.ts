@@ -53,7 +53,8 @@ export class ReceivedConfigs {
       return !quorums.knows(sid) || this.#proof(sid) !== 'none';
     };
     const next = new QuorumVerifier(config);
-    // A single sender must not be able to make this server a quorum of one, unless a leader has proposed that.
+    // Count this server toward the announced configuration's quorum only if it is not a quorum alone, or a leader has
+    // proposed that configuration. Otherwise one forged notification could split it off.
     const countsItself = isProposed || !next.isQuorum((sid) => sid === this.#self);
     const isSaid =
       quorums.committed.isQuorum(says) || next.isQuorum((sid) => (sid === this.#self ? countsItself : says(sid)));

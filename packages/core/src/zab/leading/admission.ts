@@ -113,7 +113,7 @@ export class Admission {
     for (const [other, { older }] of this.#waiting) if (older === learner) this.#refuse(other, older);
   }
 
-  /** Admits the connection that was waiting to replace a closed one. */
+  /** Called when a learner's connection closes. Admits a waiting connection with the same server id, if any. */
   gone(learner: LearnerProgress): void {
     this.#waiting.delete(learner);
     for (const [other, { handshake, older }] of this.#waiting) {

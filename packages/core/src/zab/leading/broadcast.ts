@@ -233,7 +233,7 @@ export class Broadcast implements Ordering {
     return needed;
   }
 
-  // Reconfiguration.
+  // Activating a committed reconfiguration.
 
   #activate(zxid: Zxid, config: EnsembleConfig, txn: Uint8Array): void {
     const designated = this.#pending.designate(config);
@@ -254,7 +254,7 @@ export class Broadcast implements Ordering {
     }
   }
 
-  // Sync and pings.
+  // Confirming leadership for sync requests, and pinging learners.
 
   confirm(done: () => void): void {
     this.#confirmations.ask(this.#proposed, done);

@@ -53,7 +53,7 @@ export class Confirmations {
     this.answer();
   }
 
-  /** Completes the confirmed syncs, in order. */
+  /** Answers, in order, the sync requests for which a quorum has confirmed this leader. */
   answer(): void {
     for (let first = this.#syncs[0]; first?.needed !== undefined; first = this.#syncs[0]) {
       if (this.#isUncommitted(first.after) || !this.#isConfirmed(first.needed)) return;

@@ -43,7 +43,7 @@ export class LeaderDiscovery {
   readonly #initialLast: Zxid;
   /** True once the new epoch is durable as currentEpoch. */
   #isOver = false;
-  /** True once the history id is chosen. */
+  /** True once the leader has chosen the history id, which tells this ensemble's data from any other's. */
   #isChosen = false;
 
   constructor(parts: RoleParts, leading: Leading, next: DiscoveryNext) {
@@ -193,7 +193,8 @@ export class LeaderDiscovery {
   /** Rejects a learner with another history id, without overwriting its data. */
   #rejectForeignHistory(learner: LearnerProgress): void {
     const { identity } = this.#parts;
-    // Send our history id to the rejected learner only once established: before that, ours may be the wrong one.
+    // Send the history id to the rejected learner only once this leader is established: until then, the leader's id may
+    // be the wrong one.
     if (this.#leading.isServing)
       writePacket(
         learner.out,

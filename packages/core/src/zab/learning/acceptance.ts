@@ -44,7 +44,7 @@ export class Acceptance {
     return this.#committed < this.#durable ? this.#committed : this.#durable;
   }
 
-  /** Resets all positions to `zxid` after a TRUNC or SNAP. */
+  /** Resets the tracked log positions to `zxid`, the end of the history after a TRUNC or SNAP. */
   restart(zxid: Zxid): void {
     const { last } = this.#known.history;
     invariant(zxid === last, 'the history ends at the zxid of the TRUNC or SNAP', { zxid, last });
@@ -57,7 +57,7 @@ export class Acceptance {
     if (committed > this.#committed) this.#committed = committed;
   }
 
-  /** Logs a proposal. Throws UnreadableTxn. */
+  /** Appends a proposal to the log. Throws UnreadableTxn if it is out of sequence or cannot be decoded. */
   propose(zxid: Zxid, data: Uint8Array): void {
     const { app, disk, term } = this.#parts;
     const { history } = this.#known;
@@ -66,7 +66,8 @@ export class Acceptance {
       throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow the last zxid ${formatZxid(last)}`);
     const config = app.check(zxid, data);
     const before = config && newestConfigIn(history, app);
-    // Activate the preceding configuration only if our history has it: the tree may show one known only from elections.
+    // A proposed reconfig implies that the configuration before it is committed. Activate that one only if the local
+    // history has it, and not if it is only known from election notifications.
     if (before !== undefined && before.version <= last) term.configuration.precedes(before);
     disk.log(zxid, data);
     if (config !== undefined) term.configuration.propose(config);

@@ -270,7 +270,7 @@ export class Learner implements Role {
     if (this.isServing) this.#state.answerSyncs();
   }
 
-  // Reconfiguration.
+  // Activating a committed reconfiguration.
 
   #commitAndActivate({ zxid, data }: QuorumPacket): void {
     this.#acceptance.commit(zxid);

@@ -83,7 +83,6 @@ export class FakePeer {
     this.say(out.toBytes());
   }
 
-  /** Closes the connection. */
   leave(): void {
     if (this.isClosed) return;
     this.isClosed = true;

@@ -7,7 +7,7 @@ export type Outcome = 'finished' | 'failed' | 'stopped' | 'tooLong' | 'tooMuch';
 
 export interface RunListener {
   printed(line: string): void;
-  /** After `finished`, a timer of the example may still print, or fail. */
+  /** Reports how the example ended. Even after `finished`, one of its timers may still print or fail. */
   ended(outcome: Outcome): void;
 }
 
