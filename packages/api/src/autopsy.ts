@@ -86,7 +86,7 @@ export const sessionSummary = z
   .meta({ id: 'Session' });
 export type SessionSummary = z.output<typeof sessionSummary>;
 
-/** Identifies the reporting server. */
+/** Fields that identify the server which reports on a session. */
 export const viewpoint = {
   server,
   role: z.string().describe('`standalone`, `leader`, `follower`, `observer`, `read-only` or `looking`'),
@@ -112,7 +112,7 @@ export const sessionView = z
   .meta({ id: 'SessionView' });
 export type SessionView = z.output<typeof sessionView>;
 
-/** Corrects clock skew: shifts the view's times by the smallest amount that puts `now` between request and response. */
+/** Corrects a server's clock skew: shifts its timestamps just enough to put `now` between request and response. */
 export function onOwnClock(view: SessionView, askedAt: number, answeredAt: number): SessionView {
   const shift = Math.min(Math.max(view.now, askedAt), answeredAt) - view.now;
   const at = <T extends number | null>(time: T): T => (time === null ? time : ((time + shift) as T));

@@ -1,10 +1,10 @@
-// Checks a request against its row of the route table.
+// Validates an HTTP request against the schemas of its route.
 
 import type { z } from 'zod';
 import { ProblemError } from './problem.ts';
 import type { Route, Tags } from './route.ts';
 
-/** A request as HTTP delivers it. */
+/** An HTTP request before validation. */
 export interface RawRequest {
   readonly params: Iterable<readonly [string, string]>;
   readonly query: Iterable<readonly [string, string]>;

@@ -74,7 +74,7 @@ export function problemOf(code: ProblemCode, detail?: string, extras: ProblemExt
   return { type: `urn:corral:problem:${code}`, title: meaning, detail: detail ?? meaning, code, ...numbers, ...extras };
 }
 
-/** A handler throws this to answer with a problem. */
+/** Thrown by a route handler to send an error response (an RFC 9457 problem document). */
 export class ProblemError extends Error {
   override readonly name = 'ProblemError';
   readonly problem: Problem;

@@ -1,4 +1,4 @@
-// The page of the reference that lists routes, events and problems.
+// Generates the reference page of the HTTP API: routes, events and errors.
 
 import type { z } from 'zod';
 import { httpProblems } from './problem.ts';

@@ -17,13 +17,13 @@ export type Capability = keyof typeof capabilities;
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
 
-/** A parameter in the path is written in braces: `DELETE /sessions/{id}`. */
+/** Method and path of a route. Path parameters are written in braces: `DELETE /sessions/{id}`. */
 export type RouteKey = `${Method} /${string}`;
 
 export interface Route {
   /** The operation's name in OpenAPI and in the audit log, such as `getNode`. */
   readonly id: string;
-  /** One line, without a full stop. */
+  /** The route's description in OpenAPI: one line, without a full stop. */
   readonly summary: string;
   readonly description?: string;
   readonly needs: Capability | 'nothing';

@@ -10,7 +10,7 @@ import { zxid } from './values.ts';
 export interface Topic {
   readonly summary: string;
   readonly needs: Capability;
-  /** The topic is written with a path, as in `tree:/app`. An optional one is `/` by default. */
+  /** If set, the topic takes a znode path, as in `tree:/app`. An optional path defaults to `/`. */
   readonly takesPath?: true | 'optional';
   readonly event: z.ZodType;
 }

@@ -118,7 +118,7 @@ function found(reason: Reason, server: number | null = null, ms: number | null =
   return { cause, reason, server, ms: ms === null ? null : Math.round(ms), text: words };
 }
 
-/** The most complete record of the end: from the server that expired the session, or else one that saw the transaction. */
+/** The best record of a session's end: from the server that expired it, or else one that applied the close. */
 export function endOf(views: readonly SessionView[]): SessionEnd | undefined {
   const rank = ({ silenceMs, how, decidedBy }: SessionEnd): number =>
     silenceMs !== null ? 4 : how === 'closed' ? 3 : how === 'unseen' ? 0 : decidedBy === null ? 1 : 2;
@@ -179,7 +179,7 @@ function whyExpired(views: readonly SessionView[], end: SessionEnd, { session, t
     if (holder !== undefined && holder.recordingSince > heardAt) return found('restarted', holder.server);
     return end.lastServer === null ? found('partial') : found('elsewhere', end.lastServer);
   }
-  // If the session outlived this connection by this long, the client must have moved to another server.
+  // If the session stayed alive well after this connection closed, the client must have moved to another server.
   const isStale = decider === undefined && (connection.visit.to ?? end.at) < heardAt - 2 * tickMs - slackMs;
   if (isStale) return found('partial');
   return (
@@ -210,7 +210,7 @@ function stall({ view, visit, end, timeoutMs }: LastConnection): Verdict | undef
   return blamed && found('stalled', view.server, lengthOf(blamed, view.now));
 }
 
-/** Clients ping after a third of the timeout, and disconnect after two thirds. */
+/** True if the client sent nothing for too long. Clients ping after 1/3 of the timeout, and disconnect after 2/3. */
 const isSilent = ({ visit, timeoutMs, heardAt }: LastConnection): boolean =>
   visit.clientSilenceMs > (timeoutMs * 3) / 4 && visit.clientSilenceEndedAt >= heardAt - timeoutMs;
 

@@ -98,7 +98,7 @@ export function failureOf({ answer, reason }: AdminResult): string {
 
 const isDenial = (error: string | null | undefined): boolean => /^Not auth(orized|enticated)$/.test(error ?? '');
 
-/** The error when all servers failed. Its exit code distinguishes denied, rejected and unreachable. */
+/** The error to throw when every AdminServer failed. Its exit code distinguishes denied, rejected and unreachable. */
 export function allFailedError(result: readonly AdminResult[]): Error {
   const printed = result.map((one) => `${one.at}: ${failureOf(one)}`).join('\n');
   if (result.some(({ answer }) => isDenial(answer?.error))) return new CodedError('NoAuth', printed);

@@ -34,7 +34,7 @@ const words = [
   ['wchs', 'number of watches of each server'],
 ] as const;
 
-/** In help order. `server` and `cli` are listed only for the help: main.ts and run.ts dispatch them. */
+/** All commands, in help order. `server` and `cli` appear only for the help: main.ts and run.ts dispatch them. */
 export const commands: readonly CommandRow[] = [
   row('Everyday', 'ls', () => import('./data/ls.ts')),
   row('Everyday', 'get', () => import('./data/get.ts')),

@@ -16,7 +16,7 @@ export interface SavedContext {
   readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
-  /** PEM files, or the properties file of a Java client. */
+  /** TLS configuration: paths of PEM files, or of the properties file of a Java client. */
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly properties?: string };
 }
 
@@ -25,7 +25,7 @@ export interface SavedContexts {
   readonly contexts: Readonly<Record<string, SavedContext>>;
 }
 
-/** Falls back to /, because a container user may have no home directory. */
+/** The user's home directory, or / for a container user that has none. */
 export function home(): string {
   try {
     return homedir();

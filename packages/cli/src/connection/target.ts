@@ -21,7 +21,7 @@ export interface Target {
 }
 
 interface TargetFlags {
-  /** Undefined unless --server was given. */
+  /** The connection string of --server; undefined if the option was not given. */
   readonly server: string | undefined;
   readonly context: string | undefined;
   /** The values of --auth, each as `scheme:id`. */

@@ -12,7 +12,7 @@ export interface GlobalOptions {
   readonly timeout: number;
   /** Skips confirmation prompts. */
   readonly yes: boolean;
-  /** False for --no-color. */
+  /** False if --no-color disables colored output. */
   readonly color: boolean;
   /** The result of --server, --context and --auth, from run.ts. */
   readonly target: Target;

@@ -47,7 +47,7 @@ function show(number, block = 'nearest') {
   const at = slider.value - 1;
   document.querySelector('.current')?.classList.remove('current');
   steps[at]?.classList.add('current');
-  // The row's last text is at the far right, and a narrow window should stay where it is.
+  // Scroll only vertically: scrollIntoView would also jump to the far right of a narrow window.
   const { scrollLeft } = drawing;
   if (block) steps[at]?.lastElementChild.scrollIntoView({ block });
   drawing.scrollLeft = scrollLeft;

@@ -95,7 +95,7 @@ function drawArrow(from: number, step: number, { to, arrival }: Arrow): string {
   return `<path class="arrow" d="M${x} ${y}L${endX} ${endY}"/>${tip}`;
 }
 
-/** A diagram as an image file. */
+/** Renders a diagram as a standalone SVG file. */
 export function diagramPicture(diagram: Diagram, localize: Localize): string {
   const [width, height] = [widthOf(diagram), headHeight + heightOf(diagram)];
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-label="${markup(diagram.title, 200)}">

@@ -65,7 +65,7 @@ async function askMembers(
   const ports = asked.map(({ endpoint }) => endpoint.port);
   const endpoints = new Map(members.map((member) => [member, clientEndpoint(member, members, ports)]));
   const isUnclear = [...endpoints.values()].includes(null);
-  // A member with a TLS and a plaintext client port lists only the latter in the configuration.
+  // Detects a TLS address that the configuration omits: a member with both client ports lists the plaintext one.
   const isUnlisted = ({ endpoint: { tls, port } }: Queried): boolean =>
     tls !== undefined && members.every(({ client }) => client?.port !== port);
   const known =

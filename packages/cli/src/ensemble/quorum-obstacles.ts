@@ -19,7 +19,7 @@ export async function obstacleFindings(
   const ask = async (address: string): Promise<Vote | NoAnswer> => {
     const [endpoint] = parseAddress(address).endpoints;
     const reply = await voteAtClientPort({ ...endpoint, tls }, queryMs);
-    // A member with a TLS and a plaintext client port lists only the latter in the configuration.
+    // Retry without TLS: a member with both client ports lists only the plaintext one in the configuration.
     return isVote(reply) || reply.isForbidden === true || tls === undefined
       ? reply
       : voteAtClientPort(endpoint, queryMs);

@@ -9,7 +9,7 @@ const frameWidth = 4;
 /** Matches one glyph: a flag emoji, or a code point with its marks, modifiers and joined characters. */
 const glyphs = /\p{RI}{2}|.(?:\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d.)*/gsu;
 
-/** Measuring is slow, so `known` caches the width of each glyph. */
+/** The width of a text in terminal columns. Measuring is slow, so `known` caches the width of each glyph. */
 function widthOf(text: string, known: Map<string, number>): number {
   if (!/[^ -~]/.test(text)) return text.length;
   let width = 0;

@@ -16,7 +16,7 @@ const gate = 3;
 
 export interface GuardedChild {
   readonly child: ChildProcess;
-  /** Stops the guard. Call it after the command has exited. */
+  /** Stops the watchdog shell that kills the command if corral dies. Call it after the command has exited. */
   readonly dismiss: () => void;
 }
 

@@ -10,7 +10,7 @@ export const exitCodes = {
   usage: 2,
   /** No server was reachable, or the connection was lost. */
   connect: 3,
-  /** Not allowed, or the credentials were refused. */
+  /** Permission was denied, or authentication failed. */
   auth: 4,
   notFound: 5,
   /** NodeExists, BadVersion or NotEmpty. */

@@ -17,7 +17,7 @@ export function located<T>(where: string, read: () => T): T {
   }
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark. If all lines end in CR, they get LF. */
+/** Decodes UTF-8, or UTF-16 with a byte order mark. CR-only line endings are converted to LF. */
 export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidText): string {
   if (Buffer.from(bytes.subarray(0, 4)).toString() === 'ZKSN')
     throw new UsageError(`${name} is a snapshot, not text: pass its path to import, sync, diff, du or export`);

@@ -8,7 +8,7 @@ import { decodeFile } from './user-input.ts';
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** About 30 years. A longer duration must have the wrong unit. */
+/** Longest accepted duration, about 30 years. More is probably a mistake in the unit. */
 const durationMsMax = 1e12;
 
 /** `500ms`, `5s`, `2m`, `1h`, `7d`; a bare number is milliseconds, as in every setting of ZooKeeper. */
@@ -25,7 +25,7 @@ export function parseVersion(text: string): number | 'any' {
   throw new UsageError(`"${text}" is not a version: give a number or any`);
 }
 
-/** `-` is standard input, `@file` a file, `@@x` the text `@x`; anything else is the data itself. */
+/** Reads a data argument: `-` is stdin, `@file` a file, `@@x` the text `@x`; anything else is literal. */
 export async function readData(argument: string, context: Context): Promise<Uint8Array | string> {
   if (argument === '-') return readAll(context.stdin);
   if (argument.startsWith('@@')) return argument.slice(1);

@@ -68,7 +68,7 @@ export async function changeRules(task: Task, change: Change): Promise<AccessDoc
   }
 }
 
-/** An Apache leader rejects the ACL scheme that protects the rules node. */
+/** Explains the error of an Apache ZooKeeper leader, which rejects the ACL scheme of the access rules node. */
 function underApache(error: unknown): never {
   throw ZkError.is(error, 'InvalidAcl') ? new CodedError('NewConfigNoQuorum', refusals.NewConfigNoQuorum!) : error;
 }

@@ -5,7 +5,7 @@ import { hasCode } from '../lib/exit-codes.ts';
 
 export interface WalkedNode {
   readonly path: string;
-  /** 0 for the root of the walk. */
+  /** Depth below the root of the walk, which has depth 0. */
   readonly depth: number;
   readonly stat: Stat;
   /** The names of the node's children, sorted. Empty if listing them was denied. */

@@ -10,7 +10,7 @@ export interface Write {
   readonly op: 'create' | 'setData' | 'setACL' | 'delete';
   readonly path: string;
   readonly node: Pick<CopiedNode, 'type' | 'ttl' | 'data' | 'acl'>;
-  /** The version and the size of the data that setData replaces. */
+  /** For setData: the expected version and (next field) the size of the data that is replaced. */
   readonly version?: Version | undefined;
   readonly oldBytes?: number | undefined;
   /** True if the write creates a missing ancestor that is not itself among the copied or imported nodes. */

@@ -12,7 +12,7 @@ import { unthrottled } from './throttle.ts';
 import type { Write } from '../nodes/write.ts';
 
 export async function apply(task: Task, { writes, isSerial }: Plan, context: Context): Promise<void> {
-  // The first create also creates the missing ancestors of a chroot.
+  // Single out the first create, because it also creates the missing ancestors of a chroot.
   const firstCreate = writes.find(({ op }) => op === 'create');
   const stageOf = (write: Write): unknown => (isSerial ? write : write.op === 'setData' ? 'create' : write.op);
   // Group the writes into stages that run one after another, so that nothing is deleted after a failed create.

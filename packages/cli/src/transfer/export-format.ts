@@ -66,7 +66,7 @@ interface Export {
   readonly nodes: readonly CopiedNode[];
 }
 
-/** An export that may lack nodes is an error, unless the caller deletes nothing and passes `onIncomplete`. */
+/** Parses an export. One that may be truncated is an error, unless the caller passes `onIncomplete`. */
 export async function parseExport(text: string, onIncomplete: (problem: string) => void = refuse): Promise<Export> {
   // Earlier Corral releases wrote an empty ndjson export as just a header line, but a truncated file looks the same.
   if (/^\{"corral":1,"root":"[^"]*"\}\r?\n$/.test(text)) {
@@ -219,7 +219,7 @@ function isObject(line: string): boolean {
   }
 }
 
-/** Omitted fields get their defaults. */
+/** Converts one node of an export file. Omitted fields get their defaults. */
 function parseNode(node: NodeJson): CopiedNode {
   validateNode(node);
   const { type = 'persistent', ttl, data = '', encoding = 'utf8', acl, ctime } = node;

@@ -21,7 +21,7 @@ const batchBytes = 3000;
  * levels) is not checked.
  */
 const ancestorBytesMax = 64 << 10;
-/** Leaves room for the headers of a multi and its final checks. */
+/** Size limit for the operations of a dry-run multi. It leaves room for the headers and the final checks. */
 const multiBytesMax = limits.frameBytesMax - 4096;
 /** A version that never matches: node versions count up from 0, and -1 matches any. */
 const wrongVersion = -2;
@@ -159,7 +159,7 @@ async function tryBatch(
     else if (op === 'setData') multi.set(path, node.data);
     else multi.delete(path);
   }
-  // The root cannot match both versions, so the multi always fails and changes nothing.
+  // Append two version checks that cannot both pass, so that the dry-run multi always fails and changes nothing.
   multi.check('/', wrongVersion).check('/', wrongVersion - 1);
   const error: unknown = await multi.commit(call).then(
     () => new Error('the server committed a dry-run multi whose version check should have failed'),

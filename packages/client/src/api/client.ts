@@ -36,7 +36,7 @@ import type { WatchStream, WatchStreamOptions } from '../watches/watch-stream.ts
 import type { PersistentKind, WatchEvent, WatchListener } from '../calls/watch-registry.ts';
 import type { RemoveKind, WatchManager } from '../watches/watch-manager.ts';
 
-/** The parts that all scopes of a client share. */
+/** The state that a client shares with the clients derived from it by `scope`. */
 export interface Shared {
   readonly connection: Connection;
   readonly clock: Clock;

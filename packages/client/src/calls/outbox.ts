@@ -22,7 +22,6 @@ export class Outbox {
   #waitingBytes = 0;
   #xid = 0;
 
-  /** Number of unsent calls. */
   get waiting(): number {
     return this.#waiting.size;
   }

@@ -81,7 +81,7 @@ export class WatchRegistry {
     persistentRecursive: new Map(),
   };
 
-  /** Watchers whose reads are under way: the server may have set their watches already. */
+  /** Watchers whose read requests are in flight: the server may have set their watches already. */
   readonly #awaited = new Set<Watcher>();
 
   get size(): number {
@@ -105,7 +105,7 @@ export class WatchRegistry {
     this.#awaited.add(watcher);
   }
 
-  /** Undoes `expect` after the read failed or was canceled. Returns false if the watcher was not expected. */
+  /** Forgets the watcher of a read that failed or was canceled. Returns false if it was not pending. */
   unexpect(watcher: Watcher): boolean {
     return this.#awaited.delete(watcher);
   }

@@ -52,7 +52,7 @@ export interface SubmitOptions extends CallOptions {
   readonly totalTimeout?: number | undefined;
 }
 
-/** Matches no session, so a call pinned to it fails with SessionExpired. */
+/** A session number that no session has, so a call pinned to it fails with SessionExpired. */
 const noGeneration = -1;
 
 /** Counters of a client. */
@@ -110,7 +110,7 @@ export class Connection {
   #connections = 0;
   #requests = 0;
   #idleWaiters: (() => void)[] = [];
-  /** `held` keeps the process alive; `released`, set by `unref`, lets it exit. */
+  /** `held`: the connection keeps the process alive. `released` (after `unref`): the process may exit. */
   #held: 'held' | 'released' = 'held';
 
   constructor(parts: {

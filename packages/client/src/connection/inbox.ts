@@ -26,7 +26,7 @@ export class Inbox {
     this.#frames = [];
   }
 
-  /** Notes that a promise was settled in this turn, so its continuation has not run yet. */
+  /** Records that a call's promise settled in this event loop turn, so the code awaiting it has not run yet. */
   settled(): void {
     this.#settledThisTurn = true;
   }

@@ -3,7 +3,7 @@
 import { pathProblem } from '@corral/protocol';
 
 export class Root {
-  /** `''` for the whole tree, otherwise a path without a slash at its end. */
+  /** The path prefix, without a trailing slash; `''` if the client sees the whole tree. */
   readonly prefix: string;
 
   constructor(prefix: string) {
@@ -12,7 +12,7 @@ export class Root {
 
   /** Converts a client path to a server path. Throws a TypeError if it is invalid. */
   full(path: string, sequential = false): string {
-    // A sequential name may end in a slash: the number is the whole name then.
+    // Validate with a digit appended: a sequential path may end in a slash, since the server adds the number.
     const problem = pathProblem(sequential ? `${path}0` : path);
     if (problem !== undefined) throw new TypeError(`invalid path "${path}": ${problem}`);
     if (this.prefix === '') return path;

@@ -41,7 +41,7 @@ export const kinds = {
   /** A delay in milliseconds. It may be negative, as `due - Date.now()` can be. */
   delay: range(`a number of milliseconds up to ${spanMax}`, (v) => v <= spanMax),
   positive: range('a positive number', (v) => v > 0 && v !== Infinity),
-  /** A duration that is stored, so Infinity is invalid. */
+  /** A finite duration in milliseconds, for options whose value is stored. */
   span: range(`a number of milliseconds from 0 to ${spanMax}`, (v) => v >= 0 && v <= spanMax),
   version: check("a 32-bit integer, or 'any'", (v) => v === 'any' || (isNumber(v) && (v | 0) === v)),
   bigint: check('a bigint', (v) => typeof v === 'bigint'),
@@ -49,7 +49,7 @@ export const kinds = {
   codec: check('a codec, with encode and decode', (v) => has(v, 'encode', 'decode')),
   decoder: check('a codec, with decode', (v) => has(v, 'decode')),
   port: range('a port from 0 to 65535', (v) => Number.isInteger(v) && v >= 0 && v <= 65_535),
-  /** An upper limit. */
+  /** A non-negative upper limit; Infinity means no limit. */
   most: range('a number of at least 0, or Infinity', (v) => v >= 0),
   /** An ACL or its name. The entries are validated later, when the request is encoded. */
   acl: check(

@@ -18,7 +18,6 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
     this.#max = max;
   }
 
-  /** Number of buffered events. */
   get size(): number {
     return this.#waiting.size;
   }

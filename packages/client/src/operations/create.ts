@@ -34,7 +34,7 @@ const wholeTree = new Root('');
 const stepsMax = 8;
 /** Size limit for one multi that creates ancestors: half of the default jute.maxbuffer. */
 const batchBytesMax = 512 * 1024;
-/** Upper bound for a create in a multi, without its path and custom ACL. */
+/** Upper bound on the encoded bytes of a create in a multi, without its path and custom ACL. */
 const createBytes = 64;
 
 export async function createNode(view: View, path: string, data: DataInput, options: Options): Promise<Created> {

@@ -35,7 +35,7 @@ export async function setData(view: View, path: string, data: DataInput, options
       ...limit(),
       alwaysQueue: true,
     });
-    // Versions are 32 bits and wrap.
+    // The znode version that the write would have produced. Versions are 32 bits and wrap around.
     const next = (request.version + 1) | 0;
     return stat.version === next && sameBytes(found, toBytes(data)) ? stat : null;
   };

@@ -30,7 +30,7 @@ interface Attempt {
   readonly ephemeral: boolean;
 }
 
-/** The same prefix as in Curator's protected mode. */
+/** The node name prefix that identifies one create attempt, as in Curator's protected mode. */
 const markOf = (id: string): string => `_c_${id}-`;
 const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 

@@ -11,5 +11,5 @@ export type RetryDelay = (attempt: number, random: () => number) => number | nul
 const firstMs = 50;
 const capMs = 5000;
 
-/** Waits for a random time, up to a limit that doubles from 50 ms to 5 s. */
+/** The default reconnect delay: random, up to a limit that doubles with each round from 50 ms to 5 s. */
 export const exponentialBackoff: RetryDelay = (attempt, random) => random() * Math.min(capMs, firstMs * 2 ** attempt);

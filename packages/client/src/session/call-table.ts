@@ -101,7 +101,7 @@ export class CallTable {
     return this.#unknown !== null;
   }
 
-  /** A ping reply has shown that the server kept the connection open. */
+  /** Called on a ping reply: the server did not disconnect after Unimplemented, so sending can resume. */
   connectionSurvived(): void {
     this.#unknown = null;
   }

@@ -37,14 +37,14 @@ export class ServerSelection {
     return 'link' in phase && phase.link === link ? phase : undefined;
   }
 
-  /** Dials the next address. */
+  /** Connects to the next server address. */
   dial(now: number): void {
     const link = ++this.#links;
     this.#phase = { kind: 'dialing', link, since: now, until: now + this.#options.attemptTimeoutMs };
     this.#effects.add({ kind: 'dial', link });
   }
 
-  /** True while this link is being dialed. A DNS result that arrives later must not open a connection. */
+  /** True while connection `link` is being opened. A DNS result that arrives later must be ignored. */
   awaits(link: number): boolean {
     return this.#phase.kind === 'dialing' && this.#phase.link === link;
   }

@@ -71,7 +71,7 @@ export class SessionMachine {
   get counts(): CallTable['counts'] {
     return this.#calls.counts;
   }
-  /** True while this link is being dialed. A DNS result that arrives later must not open a connection. */
+  /** True while connection `link` is being opened. A DNS result that arrives later must be ignored. */
   awaits(link: number): boolean {
     return this.#selection.awaits(link);
   }

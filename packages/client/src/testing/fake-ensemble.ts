@@ -68,7 +68,7 @@ export class FakeEnsemble implements Transport {
     return link;
   }
 
-  /** The connection in use. */
+  /** The server side of the client's current connection. */
   get link(): FakeServerLink {
     return this.links.findLast(({ sessionId }) => sessionId !== 0n) ?? this.links.at(-1)!;
   }
@@ -193,7 +193,7 @@ export class FakeServerLink implements Link {
     if (refused) this.fail();
   }
 
-  /** A reply with any header and body. */
+  /** Sends a reply with an arbitrary xid, error code and body. */
   raw(xid: number, err: number, body: (to: JuteWriter) => void = () => undefined, zxid = this.#ensemble.zxid): void {
     if (this.#over) return;
     this.#events.received(frameOf(xid, zxid, err, body));

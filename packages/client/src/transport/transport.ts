@@ -35,7 +35,7 @@ export interface LinkEvents {
 export interface Link {
   /** True if the connection is encrypted, or never leaves the process. */
   readonly secure?: boolean;
-  /** Sends bytes. */
+  /** Sends bytes to the server. */
   send(bytes: Uint8Array): void;
   /** Closes the connection at once. No event follows. */
   close(): void;

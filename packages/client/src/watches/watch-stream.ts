@@ -87,7 +87,7 @@ export class WatchStream implements AsyncIterable<StreamEvent> {
     this.#parts.stop();
   }
 
-  /** The events. All loops over one stream share them. */
+  /** Iterates over the watch events. Concurrent loops over one stream each receive a part of them. */
   [Symbol.asyncIterator](): AsyncIterator<StreamEvent, undefined> {
     return this.#queue;
   }

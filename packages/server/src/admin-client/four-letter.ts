@@ -152,5 +152,5 @@ export function readSrvr(text: string): ServerFacts {
 
 export const notServing = 'it runs, but serves no clients: it looks for a leader or is loading';
 
-/** Removes the commit hash and build date. */
+/** Removes the commit hash and build date from a server's version string. */
 export const shortVersion = (version: string): string => version.split(',', 1)[0].replace(/-[0-9a-f]{40}$/, '');

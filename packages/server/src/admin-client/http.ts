@@ -142,7 +142,7 @@ export const hexOf = (value: unknown): string | null =>
     ? `0x${BigInt.asUintN(64, BigInt(value)).toString(16)}`
     : null;
 
-/** Null unless the value is a string or a number. */
+/** Converts a string or number from a JSON response to text; null for any other value. */
 export const textOf = (value: unknown): string | null =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : null;
 

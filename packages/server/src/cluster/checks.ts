@@ -35,7 +35,7 @@ export interface LiveFacts {
 }
 
 const limits = {
-  /** With this many children, a getChildren reply approaches a megabyte. */
+  /** Child count at which a znode is reported as large: its getChildren reply approaches a megabyte. */
   children: 10_000,
   /** Data size at which a znode is reported as large: half the default jute.maxbuffer. */
   bytes: 512 * 1024,
@@ -47,7 +47,7 @@ const limits = {
 /** `nodes` caps the tree walk, to keep the check fast. */
 export const treeLimits = { children: limits.children, bytes: limits.bytes, nodes: 20_000 };
 
-/** All findings, in English only. */
+/** Runs the health checks of `corral doctor`, and returns their findings without translation keys. */
 export const findings = (facts: LiveFacts): Finding[] =>
   findingsByCheck(facts).flatMap(([, found]) => found.map(({ kind: _kind, values: _values, ...english }) => english));
 

@@ -8,7 +8,7 @@ import { count, observersOf, quorumFacts, survivesWords } from './quorum.ts';
 
 /** One server: its configuration entry and its `srvr` response. */
 export interface Seen {
-  /** Null if the server is not in the configuration, or the configuration is unknown. */
+  /** The server id; null if the server is not in the configuration, or the configuration is unknown. */
   readonly id: number | null;
   readonly address: string;
   readonly type: MemberRole | null;
@@ -42,7 +42,7 @@ export interface ClusterStatus {
     readonly survives: number;
     readonly summary: string;
   } | null;
-  /** Empty if the ensemble is healthy. */
+  /** Descriptions of what is wrong with the ensemble; empty if it is healthy. */
   readonly problems: readonly string[];
 }
 
@@ -97,7 +97,7 @@ function newestZxid(seen: readonly Seen[]): bigint {
 const epochOf = (zxid: bigint): number => Number(zxid >> 32n);
 const counterOf = (zxid: bigint): number => Number(zxid & 0xffff_ffffn);
 
-/** Servers are not queried at the same instant, so a follower may appear ahead of the leader. */
+/** A member's lag in transactions. Servers are queried at different times, so a follower may appear to be ahead. */
 function lagOf(zxid: bigint, newest: bigint): number {
   if (zxid >= newest) return 0;
   return epochOf(zxid) === epochOf(newest) ? Number(newest - zxid) : counterOf(newest);

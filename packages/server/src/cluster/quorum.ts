@@ -25,7 +25,7 @@ export function observersOf(config: EnsembleConfig): number[] {
   return observers.map(({ sid }) => sid).sort((a, b) => a - b);
 }
 
-/** A majority of the voters or, with groups, a weighted majority in a majority of the groups. */
+/** Tests for a quorum: a majority of the voters or, with groups, a weighted majority in a majority of groups. */
 export function isQuorum(config: EnsembleConfig, has: ReadonlySet<number>): boolean {
   if (config.groups === undefined) {
     const voters = votersOf(config);

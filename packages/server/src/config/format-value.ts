@@ -3,7 +3,7 @@
 import { secretPlaceholder } from './value-types.ts';
 import type { Setting } from './setting.ts';
 
-/** A value as it would be written in a file. */
+/** Formats a setting's value as it would be written in zoo.cfg. */
 export function valueText(row: Setting<unknown>, value: unknown): string {
   if (row.kind.secret) return secretPlaceholder;
   if (row.kind.name === 'yes/no') return value === true ? 'yes' : 'no';

@@ -114,7 +114,7 @@ const meaningful = new Set([
 ]);
 const isUsed = (variable: string): boolean => meaningful.has(variable) || variable.startsWith('ZOO_CFG_');
 
-/** Undefined for a text that is neither yes nor no. */
+/** Parses a yes/no environment variable. Undefined for a text that means neither. */
 function parseYesNo(text = ''): boolean | undefined {
   if (/^(1|yes|true)$/i.test(text)) return true;
   return /^(0|no|false)$/i.test(text) ? false : undefined;

@@ -28,7 +28,7 @@ const meansOff = /^(no|off|0|(["'])false\2|false\s+#.*)$/i;
 const neverEmptyKey =
   /\.(superDigest|superPassword|superUser|serverconfig|authProvider|class|enabledProtocols|ciphersuites)$/;
 
-/** Keys of zoo.cfg that are read like system properties. */
+/** Boolean keys of zoo.cfg for which ZooKeeper tolerates any text, as it does for system properties. */
 const lenientKeys = ['sslQuorum', 'portUnification', 'multiAddress.enabled', 'metricsProvider.exportJvmInfo'];
 
 const isLenient = ({ from, key }: Setting<unknown>): boolean =>

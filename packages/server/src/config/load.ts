@@ -47,7 +47,7 @@ export type Config = SettingValues & {
 
 export interface LoadedConfig {
   readonly config: Config;
-  /** Undefined for a standalone server. */
+  /** This server's id and the members of its ensemble; undefined for a standalone server. */
   readonly ensemble: Membership | undefined;
   /** True if `config.myId` came from a variable and still has to be written to the myid file. */
   readonly isNewId: boolean;

@@ -45,7 +45,7 @@ function memberProblem({ key, value }: RawEntry): string | undefined {
   }
 }
 
-/** Server ids are 64-bit on the wire, but must be exact as a JavaScript number. */
+/** Highest server id. Ids are 64-bit on the wire, but must be exact as a JavaScript number. */
 const serverIdMax = Number.MAX_SAFE_INTEGER;
 /** Highest server id with TTL nodes enabled: an ephemeralOwner whose top byte is 255 encodes a TTL. */
 const serverIdMaxWithTtl = 254;
@@ -163,7 +163,7 @@ function strayList(
   return candidates.find((path) => listedIn(readFile(path) ?? '').some(isOther));
 }
 
-/** Holds the path of the configuration file with which this server was last a member. */
+/** The file in dataDir that records which zoo.cfg this server last used as an ensemble member. */
 export const memberConfigFile = (dataDir: string): string => join(dataDir, 'version-2', 'memberConfig');
 
 /**

@@ -36,7 +36,7 @@ export interface Setting<T> {
   readonly remark?: string;
   /** If true, every key of the form `key.<suffix>` is accepted too, and their values form a list. */
   readonly isFamily?: boolean;
-  /** Can be changed without a restart; see live.ts. */
+  /** True if the setting can be changed without a restart; see live.ts. */
   readonly isHot?: boolean;
 }
 

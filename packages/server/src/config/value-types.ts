@@ -27,7 +27,7 @@ export class Secret {
 
 export const secretPlaceholder = '[secret]';
 
-/** `notice` is set if the effective value differs from the written one. */
+/** A parsed setting. `notice` is a warning that the effective value differs from the written one. */
 export interface Parsed<T> {
   readonly value: T;
   readonly notice?: string;
@@ -41,7 +41,7 @@ export interface Kind<T> {
   readonly secret: boolean;
   /** Masks any secret in an invalid value before an error message quotes it. */
   redact?(text: string): string;
-  /** Undefined if the text is invalid. */
+  /** Parses the text of a setting; undefined if it is invalid. */
   parse(text: string): Parsed<T> | undefined;
 }
 

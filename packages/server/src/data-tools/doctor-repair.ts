@@ -59,7 +59,7 @@ export async function repair(
   }
 }
 
-/** Adds the repair to the changes that `files` has planned. */
+/** Plans the repair of a data directory in the overlay `files`, without changing the disk. */
 export const planRepair = (directories: DataDirectories, files: PlannedFiles, stamp: string, dryRun: boolean): Repair =>
   new RepairPlan(directories, files, stamp, dryRun ? intended : done).make();
 

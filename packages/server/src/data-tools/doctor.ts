@@ -33,7 +33,7 @@ export interface DataDirectories {
   readonly dataLogDir?: string | undefined;
 }
 
-/** Discards the state, for checking only whether recovery succeeds. */
+/** A recovery target that discards all data, for checking only whether recovery succeeds. */
 export const emptyTarget = (): RecoveryTarget => ({
   session: () => undefined,
   acl: () => undefined,

@@ -10,7 +10,7 @@ import { lastRestoreFile } from '../storage/last-restore.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 
 export interface ImportPlan {
-  /** The diagnosis of the source. */
+  /** The result of checking the source directories, as `corral doctor --data-dir` does. */
   readonly diagnosis: Diagnosis;
   /** The files to copy, in order. */
   readonly copies: readonly { readonly from: string; readonly to: string }[];

@@ -32,7 +32,7 @@ export function conf(facts: ServerStatus): string[] {
   ];
 }
 
-/** Additional lines for a member of an ensemble. */
+/** The additional lines of `conf` on a member of an ensemble. */
 function membership(facts: ServerStatus): string[] {
   const ensemble = facts.ensemble();
   if (ensemble === undefined) return [];

@@ -72,7 +72,7 @@ const wordsByCode: ReadonlyMap<number, FourLetterWord> = new Map(
   (Object.keys(words) as FourLetterWord[]).map((name) => [name === 'telnetClose' ? telnetClose : codeOf(name), name]),
 );
 
-/** Undefined if the four bytes at `start` are not a known word, and so are a frame length. */
+/** The four-letter word at offset `start`; undefined if the bytes are none, and so are a frame length. */
 export function matchFourLetterWord(bytes: Uint8Array, start: number): FourLetterWord | undefined {
   if (bytes.length - start < 4) return undefined;
   const [a = 0, b = 0, c = 0, d = 0] = bytes.subarray(start, start + 4);

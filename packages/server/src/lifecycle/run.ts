@@ -60,7 +60,7 @@ function makeLogger({ config }: LoadedConfig): Logger {
   return new Logger({ level: config.logLevel, format, destination: process.stdout, now: () => Date.now() });
 }
 
-/** Resolves to the exit code when the server does not start. */
+/** Starts the server. Resolves to the process exit code instead if startup fails. */
 async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv): Promise<CorralServer | number> {
   const { config } = loaded;
   for (const { key, reason } of loaded.ignored) logger.warn({ key, reason }, 'setting ignored');

@@ -9,7 +9,7 @@ import { CorralServer } from './server.ts';
 export interface RunningServer {
   readonly port: number;
   readonly server: CorralServer;
-  /** Empty unless the admin server or the metrics port is enabled. */
+  /** The URLs of the AdminServer and the metrics port; empty if both are disabled. */
   readonly adminUrls: readonly string[];
   stop(): Promise<void>;
 }

@@ -20,7 +20,6 @@ export class Histogram {
   readonly #classic = new Float64Array(classicBounds.length + 1);
   readonly #native = new Float64Array(lastIndex - zeroIndex + 1);
 
-  /** Records a value `times` times. */
   record(seconds: number, times = 1): void {
     this.count += times;
     this.sum += seconds * times;

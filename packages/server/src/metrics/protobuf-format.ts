@@ -50,7 +50,7 @@ const family = (name: string, help: string, type: keyof typeof typeNumbers, metr
 const metric = (labels: Sample['labels'], value: Bytes): Bytes =>
   message(4, ...labels.map(([name, label]) => message(1, text(1, name), text(2, label))), value);
 
-/** The body of /metrics. */
+/** Encodes the response body of /metrics in the protobuf format. */
 export function prometheusProtobuf(source: MetricsSource): Buffer {
   const families = new Map<string, Sample[]>();
   for (const sample of scalarSamples(source)) {

@@ -2,7 +2,7 @@
 // Times are milliseconds unless the name says otherwise. As in Apache, ensemble metrics are zero on a standalone
 // server. Metrics of Java internals stay at zero, so that existing dashboards keep working.
 
-/** Computed on each scrape. The order matches the first lines of mntr. */
+/** Gauges, computed on each scrape. Their order matches the first lines of `mntr`. */
 export const gauges = {
   ephemerals_count: 'Ephemeral nodes.',
   num_alive_connections: 'Open client connections.',

@@ -106,7 +106,7 @@ const javaDouble = (value: number): string => (Number.isInteger(value) ? `${valu
 export const isPrometheusProvider = (className: string): boolean => className.endsWith('PrometheusMetricsProvider');
 
 export interface Sample {
-  /** Name of the metric that TYPE and HELP are about. */
+  /** The Prometheus metric family: the name in the `# TYPE` and `# HELP` lines. */
   readonly family: string;
   readonly name: string;
   readonly type: 'gauge' | 'counter' | 'summary' | 'histogram';
@@ -188,7 +188,7 @@ export function prometheusText(source: MetricsSource): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Everything on /metrics but the histograms. */
+/** All samples of /metrics except the histograms. */
 export const scalarSamples = (source: MetricsSource): Sample[] => [
   ...samples(source),
   ...(source.config.metricsExportProcess ? aboutProcess(source) : []),

@@ -42,7 +42,7 @@ export class MainSockets implements Sockets {
   }
 }
 
-/** `read` attaches the receive callback and returns the socket to use. */
+/** Prepares to serve an accepted socket. `read` attaches the receive callback and returns the socket to use. */
 function opener(accepted: Socket, read: (received: Received) => Socket): Open {
   const { address, port } = remoteOf(accepted);
   return (id, events) => {

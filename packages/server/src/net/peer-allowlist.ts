@@ -29,7 +29,7 @@ export class PeerAllowlist {
     this.#now = now;
   }
 
-  /** Takes the hosts of all members of the committed and the pending configuration. */
+  /** Replaces the allowed member hosts: those of the committed and of the pending configuration. */
   setMembers(hosts: Iterable<string>): void {
     this.#hosts = new Set(hosts);
     this.#answeredAt.clear();

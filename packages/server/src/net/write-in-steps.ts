@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 const piecesPerStep = 2000;
 const bytesPerStep = 65536;
 
-/** Concatenates the pieces into chunks. */
+/** Joins short strings into larger chunks, to reduce the number of socket writes. */
 function* steps(pieces: Iterable<string>): Generator<string> {
   let text = '';
   let count = 0;

@@ -152,7 +152,7 @@ export class AuditLog {
   #count = 0;
   /** The latest audit events: a ring buffer, indexed by event number modulo `recentMax`. */
   readonly recent: RecentEvent[] = [];
-  /** Events that could not be written. */
+  /** Number of audit events that could not be written. */
   lost = 0;
 
   /** Throws ConfigError when the file cannot be written. */

@@ -42,7 +42,7 @@ const credentialsOf = (certificate: x509.X509Certificate, { privateKey }: webcry
 /** A PEM key store, key then certificate, as `ssl.keyStore.location` expects in Corral and in ZooKeeper. */
 export const keyStoreOf = ({ key, cert }: Credentials): string => key + cert;
 
-/** Each CA gets a unique name, so that an old and a new one can share a trust store. */
+/** Creates a CA. Each gets a unique name, so that an old and a new one can share a trust store. */
 export async function createAuthority(days: number, now = Date.now()): Promise<Credentials> {
   const keys = await newKeys();
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -71,7 +71,7 @@ async function signerOf({ cert, key }: Credentials) {
   };
 }
 
-/** Makes a new key and its certificate. */
+/** Generates a private key, and a certificate for it that the CA signs. */
 export async function issue(
   authority: Credentials,
   request: CertificateRequest,

@@ -15,7 +15,7 @@ export interface Store {
   readonly certificates: readonly X509Certificate[];
   /** The certificates that keytool lists as trustedCertEntry. */
   readonly trusted: readonly X509Certificate[];
-  /** Decrypted on demand, because a trust store needs no keys and each key may have a different password. */
+  /** The private keys, decrypted on demand: a trust store needs none, and each may have its own password. */
   readonly keys: readonly (() => KeyObject)[];
 }
 
@@ -35,7 +35,7 @@ export function pemBlocks(text: string, label: string): string[] {
   const begin = new RegExp(`^-----BEGIN [A-Z\\d ]*${label}-----`);
   const unindented = splitLines(text)
     .map((line) => line.trim())
-    // OpenSSL treats a blank line as the end of the headers.
+    // Drop blank lines, except after DEK-Info: OpenSSL treats a blank line as the end of the PEM headers.
     .filter((line, at, all) => line !== '' || all[at - 1]?.startsWith('DEK-Info:'))
     .join('\n');
   return unindented.split(/(?=-----BEGIN )/).filter((block) => begin.test(block));
@@ -66,7 +66,7 @@ const trustedKeyUsage = '2.16.840.1.113894.746875.1.1';
 // node-forge represents bytes as Latin-1 strings.
 type Node = Forge.asn1.Asn1;
 const parse = (bytes: string): Node => forge().asn1.fromDer(bytes);
-/** Ignores trailing bytes as Java does, such as a newline added by a template. The type declarations lack the option. */
+/** Parses DER, ignoring trailing bytes such as a newline as Java does. node-forge's types lack this option. */
 const parseStart = (bytes: string): Node => forge().asn1.fromDer(bytes, { parseAllBytes: false } as unknown as boolean);
 const octets = ({ value }: Node): string => (typeof value === 'string' ? value : value.map(octets).join(''));
 const bufferOf = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');

@@ -11,7 +11,7 @@ import { isGarbled, notUtf8, splitLines } from '../text.ts';
 import { parseJaas } from './jaas.ts';
 import { readSecurityText, unusable } from './watched-files.ts';
 
-/** Secrets by user name. */
+/** The DIGEST-MD5 password hash of each SASL user, by name. */
 export type Users = ReadonlyMap<string, Uint8Array>;
 
 export interface MemberLogins {

@@ -20,7 +20,7 @@ export const unusable = (where: string, problem: string): ConfigError => new Con
 export function readSecurityFile(file: string): Buffer {
   try {
     const stat = statSync(file);
-    // Reading a pipe could block the server forever.
+    // Accept only regular files: reading a pipe could block the server forever.
     if (stat.isFile() && stat.size <= fileBytesMax) return readFileSync(file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -6,7 +6,7 @@ import type { Connection, Identity, Moment, ReplicaOptions } from '@corral/core'
 import { opcodes } from '@corral/protocol';
 import type { Outages } from './outages.ts';
 
-/** Clients control their identities, so limit the memory they take. */
+/** Maximum identities recorded per connection, since a client can add any number of them. */
 const identitiesMax = 4;
 const nameMax = 128;
 

@@ -64,7 +64,7 @@ export class SessionHistory implements SessionProbe {
     this.since = parts.moment().wall;
   }
 
-  /** Takes over the sessions that were restored, and watches the event loop until `stop`. */
+  /** Starts recording: adds the sessions recovered from disk, and measures event loop stalls until `stop`. */
   start(): void {
     const { engine, moment } = this.parts;
     this.reconcile();
@@ -213,7 +213,7 @@ export class SessionHistory implements SessionProbe {
     record.end = { how, at: wall, zxid: null, decidedBy: null, silenceMs: null, lastServer: null, ...facts };
     record.expiry = undefined;
     record.ephemerals = this.parts.engine().inspect().tree.ephemeralsOf(record.id).size;
-    // Copy the outages, because frequent stalls would soon evict them from the shared list.
+    // Save the server's stalls and elections with the ended session, before newer ones evict them from the list.
     const endedAt = how === 'unseen' ? (record.visits.at(-1)?.lastHeardAt ?? now) : now - (wall - record.end.at);
     const startedAt = now - (wall - (record.startedAt ?? 0));
     const outages = this.outages.since(Math.max(startedAt, endedAt - 3 * record.timeoutMs), now);

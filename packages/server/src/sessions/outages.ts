@@ -69,7 +69,7 @@ export class Outages {
   }
 
   #add(outage: OutageRecord): OutageRecord {
-    // Never evict the ongoing election.
+    // When the list is full, drop its oldest outage, unless that is the election still in progress.
     if (this.#kept.push(outage) > keptMax) this.#kept.splice(this.#kept[0] === this.#election ? 1 : 0, 1);
     return outage;
   }

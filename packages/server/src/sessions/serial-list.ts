@@ -3,14 +3,14 @@
 
 export class SerialList<T> {
   #serials: number[] = [];
-  /** A removed item leaves a hole until half of the list is holes. */
+  /** Removed items leave `undefined` entries; the array is compacted once they make up half of it. */
   #items: (T | undefined)[] = [];
   /** All items before this index are removed. */
   #first = 0;
   #lastSerial = 0;
   size = 0;
 
-  /** Returns the serial number of the item. */
+  /** Appends an item and returns its serial number. */
   push(item: T): number {
     this.size++;
     this.#items.push(item);

@@ -147,7 +147,7 @@ export class HostStatus implements ServerStatus {
     return { serving: isServing, reason: isServing ? '' : 'the server is looking for a leader' };
   }
 
-  /** A synced member reports at least the first zxid of its epoch, since it has all earlier history. */
+  /** The last zxid. A synced member reports at least its epoch's first zxid, since it has all earlier history. */
   lastZxid(): number {
     const { lastZxid } = this.#view.tree;
     return this.#zab?.isServing === true ? Math.max(lastZxid, zxidOf(this.#zab.known.epochs.current, 0)) : lastZxid;

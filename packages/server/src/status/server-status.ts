@@ -81,20 +81,20 @@ export interface EnsembleStatus {
   readonly config: EnsembleConfig;
   readonly isVoter: boolean;
   readonly state: 'looking' | 'leading' | 'following' | 'observing';
-  /** As in ZooKeeper's zabstate command. */
+  /** The member's Zab phase, as ZooKeeper's zabstate command names it. */
   readonly phase: 'election' | 'discovery' | 'synchronization' | 'broadcast';
   /** The leader's server id; undefined unless this server is serving. */
   readonly leader: number | undefined;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
-  /** Empty unless this server leads. */
+  /** The connected followers and observers; empty unless this server is the leader. */
   readonly learners: readonly LearnerStatus[];
   readonly guards: GuardStatus;
   /** The proposal, ACK and commit times of a transaction on this server. */
   decision(zxid: number): Decision | undefined;
 }
 
-/** Data watches only, as in Apache. */
+/** The watch statistics of `wchs`. As in Apache ZooKeeper, only data watches count. */
 export interface WatchCounts {
   readonly connections: number;
   readonly paths: number;
@@ -114,7 +114,7 @@ export interface TakenSnapshot {
   read(): AsyncIterable<Uint8Array>;
 }
 
-/** A page of the committed history. */
+/** One batch of committed transactions, as the admin command `txn_log` returns it for backups. */
 export interface CommittedLog {
   /** Id of the transaction history, equal on all members. It changes after a restore or a reinitialization. */
   readonly history: string;
@@ -174,7 +174,7 @@ export interface ServerStatus extends MetricsSource {
   directoryBytes(): { readonly dataDir: number; readonly dataLogDir: number };
   /** fsyncs that took longer than the warning threshold. */
   slowFsyncs(): number;
-  /** Undefined before the first snapshot. */
+  /** The zxid and time of the latest snapshot; undefined before the first one. */
   lastSnapshot(): { readonly zxid: number; readonly takenAt: number } | undefined;
 
   readonly security: Pick<Security, 'warnings' | 'daysLeft' | 'adminTls'>;

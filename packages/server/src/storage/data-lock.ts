@@ -130,7 +130,7 @@ function openLockDir(dir: string): LockDir | undefined {
   return Buffer.byteLength(longest) > pathBytesMax ? undefined : { dir, short: dir, close: () => undefined };
 }
 
-/** Listens first and renames afterward, so a socket that refuses connections under its final name is always stale. */
+/** Creates the lock socket. It is renamed only once it listens, so one that refuses connections is stale. */
 async function createLockSocket({ dir, short }: LockDir): Promise<{ socket: Server; name: string } | undefined> {
   const name = prefix + randomBytes(8).toString('hex');
   const temporary = path.basename(temporaryName(name));

@@ -208,7 +208,6 @@ export class NodeLogFile implements LogFile {
   }
 }
 
-/** Undefined if the file does not exist. */
 async function statOf(path: string): Promise<fs.Stats | undefined> {
   try {
     return await stat(path);

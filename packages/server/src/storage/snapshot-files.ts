@@ -43,7 +43,7 @@ async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
 
 const ignored: SnapshotSink = { session: () => undefined, acl: () => undefined, node: () => undefined };
 
-/** Reads a snapshot and discards its content. */
+/** Verifies a snapshot file by reading it to the end, without building a tree. */
 export const checkSnapshot = (file: string): Promise<SnapshotSummary> => readSnapshotFile(file, ignored);
 
 /** Resolves to false if the snapshot is corrupt. Rejects on an I/O error. */

@@ -14,7 +14,7 @@ export interface Codec {
 }
 
 export interface CollectorParts {
-  /** The URL to post to. */
+  /** The collector's OTLP/HTTP URL, to which spans are posted. */
   readonly url: string;
   /** HTTP headers for the collector. They may hold credentials, so they are never logged. */
   readonly headers: Readonly<Record<string, string>>;
@@ -101,7 +101,7 @@ export class Collector {
     }, ms).unref();
   }
 
-  /** Returns false if a batch has to be sent again later. */
+  /** Exports the queued spans. Returns false if a batch failed and must be retried later. */
   async #sendAll(): Promise<boolean> {
     const { batchSpans, retryAfterMax } = this.#limits;
     const { codec, exported, dropped } = this.#parts;

@@ -10,7 +10,7 @@ export type Reason = 'rate' | 'client' | 'slow';
 /** Metadata and timestamps of a finished request. It holds no znode data, so it stays small. */
 export interface Finished {
   readonly opcode: number;
-  /** Undefined for a transaction whose client is connected to another server. */
+  /** The client that sent the request; undefined if it is connected to another server. */
   readonly client: { readonly address: string; readonly session: SessionId | undefined } | undefined;
   readonly xid: number;
   readonly path: string | undefined;

@@ -77,7 +77,7 @@ export class RequestMeter {
     this.#parts = parts;
   }
 
-  /** Without tracing, the probe omits the hooks that only tracing needs. */
+  /** The hooks through which the core reports request timings. Tracing hooks are omitted while tracing is off. */
   probe(): Probe {
     const sampler = this.#parts.tracing?.sampler;
     return {
@@ -152,7 +152,7 @@ export class RequestMeter {
     else this.#wrote({ connection: undefined, opcode: 0, header, txn, receivedAt, admittedAt: 0 }, sample);
   }
 
-  /** Called after the step that began at `stepAt` has written its replies. */
+  /** Called after the core has processed an input and written its replies. `stepAt` is when it began. */
   stepped(stepAt: number): void {
     this.#mayBeSlow = true;
     this.#sample = undefined; // left over if a sampled read could not be decoded

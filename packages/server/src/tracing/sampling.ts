@@ -40,7 +40,7 @@ const markedXids = 2 ** 31 - traceContext.firstXid;
 
 export class Sampler {
   #rate = 0;
-  /** Reads to skip before the next sampled one. */
+  /** Number of read requests to skip before the next one is traced. */
   #gap = 0;
   readonly #options: SamplingOptions;
   /** One rate limit per sampling reason, so that client-requested traces cannot crowd out sampled or slow requests. */

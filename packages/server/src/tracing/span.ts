@@ -16,7 +16,7 @@ export interface Span extends SpanIds {
   readonly attributes?: Attributes | undefined;
   readonly events?: readonly { readonly name: string; readonly at: number; readonly attributes: Attributes }[];
   readonly link?: SpanIds | undefined;
-  /** A description of the failure. */
+  /** Why the traced operation failed; undefined on success. */
   readonly error?: string | undefined;
 }
 

@@ -5,12 +5,12 @@ import { ProblemError } from '@corral/api';
 
 export const scanLimits = {
   sliceMs: 1,
-  /** Concurrent scans. Each may hold a few bytes per znode. */
+  /** Maximum scans that run concurrently. Each may hold a few bytes per znode. */
   runningMax: 4,
   waitingMax: 256,
 } as const;
 
-/** Work units between clock reads. */
+/** A scan checks whether its time slice is over only after this many units of work, to save clock reads. */
 const unitsPerClockRead = 1000;
 
 /** Work that pauses with `if (pace.isDue(units)) yield`. The tree may change during a pause. */

@@ -37,7 +37,7 @@ export interface ShellCommand {
 export const usageText = ({ name, usage, help }: ShellCommand): string =>
   help === undefined ? `${name} ${usage}` : `${name} ${usage}\n${help.join('\n')}\n`;
 
-/** Throws the Java client's message for an invalid path. */
+/** Validates a znode path, and throws the Java client's message if it is invalid. */
 export function checkedPath(path: string): string {
   const parseError = pathComplaint(path);
   if (parseError !== undefined) throw new ShellError(parseError);

@@ -33,7 +33,7 @@ export class Shell<L extends Link = Link> {
   #link: L;
   #prints = true;
   #exitCode = 0;
-  /** Set by `quit`. */
+  /** True once the user has entered `quit`. */
   ended = false;
   /** Called after a watch event is printed, so that the host can redraw the prompt. */
   onInterruption: () => void = () => undefined;

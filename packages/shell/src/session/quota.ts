@@ -77,13 +77,13 @@ export async function changeQuota(
   else {
     await createParents(client, path, call);
     await client.create(limitsPath(path), quotaText(quota), call);
-    // The server replaces these zeros with the actual usage.
+    // Create the quota's stats node with zeros; the server replaces them with the actual usage.
     await client.create(statsPath(path), 'count=0,bytes=0', call);
   }
   return quota;
 }
 
-/** Checks for existence first, because a failed create still consumes a zxid. */
+/** Creates the missing ancestors. Checks for existence first, because a failed create still consumes a zxid. */
 async function createParents(client: ShellClient, path: string, call: CallOptions): Promise<void> {
   for (let at = path.indexOf('/', 1); ; at = path.indexOf('/', at + 1)) {
     const parent = `${systemPaths.quota}${at < 0 ? path : path.slice(0, at)}`;

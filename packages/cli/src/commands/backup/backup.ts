@@ -80,13 +80,13 @@ function parseSpan(text: string): number {
   return parseDuration(text);
 }
 
-/** A timestamp needs a time zone, so that all members restore to the same instant. */
+/** Parses a timestamp or an age. A timestamp needs a time zone, so that all members restore to the same instant. */
 function parseMoment(text: string): number {
   const age = /^([\d.]+) ?(s|m|h|d|(?:second|minute|hour|day)s?)(?: ago)?$/.exec(text);
   if (age !== null) return Date.now() - parseDuration(age[1] + age[2][0]);
   const day = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/.exec(text)?.[1];
   const time = Date.parse(text);
-  // Date.parse rolls February 30 over into March.
+  // Compare the date with its round trip, because Date.parse rolls February 30 over into March.
   if (day !== undefined && !Number.isNaN(time) && new Date(day).toISOString().startsWith(day)) return time;
   throw new UsageError(
     `"${text}" is not a timestamp with a time zone, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00+01:00, or an age such as 5m`,

@@ -18,7 +18,7 @@ export interface Reading {
   readonly onObject?: () => void;
 }
 
-/** Concurrent reads, to hide the latency of S3. */
+/** Number of backup files read concurrently, to hide the latency of S3. */
 const readAhead = 4;
 
 /** Yields the objects in order. A failed read-ahead throws only when its object is reached. */

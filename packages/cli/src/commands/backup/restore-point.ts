@@ -64,7 +64,7 @@ export function onwardsFrom(chains: readonly Chain[], first: Chain): Chain[] {
 function within(chains: readonly Chain[], { zxid, time }: Point): Chain | undefined {
   if (zxid !== undefined) return chains.findLast((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);
   if (time === undefined) return chains.toSorted((a, b) => endOf(a).zxid - endOf(b).zxid).at(-1);
-  // Only a later transaction or snapshot proves that the chain is complete up to `time`.
+  // A backup is known to be complete up to `time` only if a later transaction or snapshot follows.
   const isKnown = (chain: Chain): boolean =>
     time <= endTimeOf(chain) || chains.some((next) => next.time >= time && leadsTo(chain, next));
   return chains.findLast((chain) => chain.time <= time && isKnown(chain));

@@ -11,7 +11,7 @@ import { decodeFile } from '../../lib/user-input.ts';
 
 type Env = Context['env'];
 
-/** Trims the value, because secrets created from files often end in a newline. */
+/** Reads an environment variable and trims it, because secrets created from files often end in a newline. */
 const given = (env: Env, name: string): string | undefined =>
   env[name]?.trim() === '' ? undefined : env[name]?.trim();
 
@@ -55,7 +55,7 @@ export async function s3Config(env: Env): Promise<S3ClientConfig> {
   };
 }
 
-/** The SDK accepts only host labels as regions, but a private store may have a name such as my_region. */
+/** Uses a region only for signing: a private store may have one, such as my_region, that the SDK rejects. */
 function signingOnly(signingRegion: string): S3ClientConfig {
   const { config } = new S3Client({ region: 'us-east-1' });
   const authSchemes = [

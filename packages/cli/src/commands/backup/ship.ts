@@ -49,7 +49,7 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
       : await newestChain(shipping, source);
   const catchUp = (behind: Chain): Promise<Outcome> => bestOutcome(servers, (one) => extend(shipping, one, behind));
   const outcome = chain && (await catchUp(chain));
-  // A snapshot dated in the future by a wrong clock must not delay the next one.
+  // Use the absolute age: a snapshot dated in the future by a wrong clock must not delay the next snapshot.
   if (chain && outcome === 'current' && Math.abs(time - chain.time) < shipping.snapshotEveryMs) return chain;
   let history = chain?.history ?? source.slice(0, 8);
   if (chain && outcome === 'foreign') {
@@ -125,7 +125,7 @@ async function firstSuccess(servers: readonly Source[], work: (server: Source) =
   throw together(failures);
 }
 
-/** Tries `work` on the servers in turn, because one may still have logs that another has purged. */
+/** Tries `work` on each server until one succeeds: one may still have logs that another has purged. */
 async function bestOutcome(servers: readonly Source[], work: (server: Source) => Promise<Outcome>): Promise<Outcome> {
   const failures: SourceFailed[] = [];
   let verdict: Outcome | undefined;
@@ -235,7 +235,7 @@ async function begin(
     return { id, history, ...manifest, manifestKey, keys: [...written, manifestKey], segments: [], spare: [] };
   } finally {
     ended.abort();
-    // If this cleanup fails, `prune` removes the leftovers.
+    // Delete the parts of an unfinished snapshot upload. If that fails, `corral backup prune` removes them later.
     await Promise.allSettled(keys.map((key) => store.remove(key)));
   }
 }

@@ -51,7 +51,7 @@ export interface Page extends Pick<Manifest, 'source' | 'time' | 'ttlNodes'> {
 
 export const txnOf = ({ bytes, start, payloadEnd }: LogRecord): TxnRecord => readTxnPayload(bytes, start, payloadEnd);
 
-/** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */
+/** True if `zxid` directly follows `last`: zxids are consecutive within an epoch, whose counter starts at 1. */
 export const follows = (zxid: Zxid, last: Zxid): boolean => zxid === last + 1 || (zxid > last && counterOf(zxid) === 1);
 
 /** Fetches a batch of transactions after zxid `after`; without it, only the server's state. Throws SourceFailed. */

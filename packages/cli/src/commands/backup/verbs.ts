@@ -77,7 +77,7 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
     return chain;
   };
   try {
-    // The first round is not retried, so that setup mistakes fail fast.
+    // The first backup round is not retried, so that setup mistakes fail fast.
     const chain = await round();
     if (follow) await repeat(round, chain, { interval, signal, notify });
   } catch (error) {

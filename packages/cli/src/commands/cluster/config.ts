@@ -23,7 +23,7 @@ interface Options {
 type Setting = Pick<AdminSetting, 'key' | 'value' | 'started' | 'source' | 'hot'>;
 
 interface Server {
-  /** `server 2`, or the address of a standalone server. */
+  /** The server's display name: `server 2`, or the address of a standalone server. */
   readonly name: string;
   readonly settings: ReadonlyMap<string, Setting>;
 }

@@ -34,7 +34,7 @@ export function bestAnswer(results: readonly AdminResult<'decision'>[]): Decisio
   );
 }
 
-/** Validates an untrusted response. Every step needs a valid timestamp. */
+/** Validates a server's commit trace, which is untrusted. Every step needs a valid timestamp. */
 function isDecision(answer: Answer<'decision'>): answer is Answer<'decision'> & DecisionAnswer {
   const { error, zxid, accept, prepare, decide } = answer;
   const steps = [...objectsIn([prepare, decide]), ...objectsIn(accept)];

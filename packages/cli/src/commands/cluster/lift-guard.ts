@@ -14,7 +14,7 @@ type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 export interface GuardOverride {
   /** Ids of the servers that received the command. */
   readonly servers: readonly number[];
-  /** Null if no quorum has formed yet. */
+  /** The leader's server id; null if no quorum has formed yet. */
   readonly leader: number | null;
   /** The servers given by the user that did not answer, each with the reason. */
   readonly skipped: readonly string[];
@@ -73,7 +73,7 @@ async function askAll(admin: string | undefined, globals: Globals): Promise<{ vo
   return { votes: reply.filter(isVote), skipped };
 }
 
-/** Behind a port mapping, the port that a server reports may lead to another server, which must not get the credentials. */
+/** Verifies the server behind a reported admin port: a port mapping could send the credentials to another one. */
 async function adminOf({ id, admin, clientPorts }: Vote, { timeout }: Globals): Promise<Port> {
   if (admin === undefined)
     throw new Error(`server ${id} reports no AdminServer: set admin.enableServer=true, or name it with --admin`);

@@ -68,7 +68,7 @@ export async function reconfigure(
   });
 }
 
-/** Reports an invalid member specification as a usage error. */
+/** Previews a membership change. Throws UsageError for an invalid member specification. */
 function plan(before: EnsembleConfig, change: Change): Preview {
   try {
     return preview(before, change);
@@ -79,7 +79,7 @@ function plan(before: EnsembleConfig, change: Change): Preview {
 }
 
 async function currentConfig(client: Client, call: CallOptions): Promise<EnsembleConfig> {
-  // A follower may be behind. After a sync, its answer is at least as new as this command.
+  // Sync before reading the configuration, because the connected server may lag behind the leader.
   await client.sync('/zookeeper/config', call);
   const { config } = await client.getConfig(call);
   if (config === '') {

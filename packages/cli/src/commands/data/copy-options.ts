@@ -12,7 +12,7 @@ import type { GlobalOptions, Task } from '../../connection/with-client.ts';
 export interface CopyFlags {
   readonly recursive?: boolean;
   readonly parents?: boolean;
-  /** False for --no-acl. */
+  /** True to copy the ACLs of the nodes; false with --no-acl. */
   readonly acl: boolean;
 }
 

@@ -47,7 +47,7 @@ export function registerDu(program: Command, context: Context): void {
 }
 
 interface Measured {
-  /** Relative to the subtree root, which is ''. */
+  /** The node's path relative to the subtree root, whose own path is ''. */
   readonly path: string;
   readonly bytes: number;
 }

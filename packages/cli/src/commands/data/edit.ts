@@ -64,7 +64,7 @@ async function put(
     const written = await client.set(path, data, { version, ...call });
     context.stderr.write(`${path} has version ${written.version} now\n`);
   } catch (error) {
-    // Leave the file in place, so that the edit is not lost.
+    // Keep the editor's temporary file after a failed write, so that the edit is not lost.
     if (hasCode(error, 'BadVersion'))
       context.stderr.write(`another client changed the node; your text is in ${file}\n`);
     else context.stderr.write(`your text is in ${file}\n`);

@@ -16,7 +16,7 @@ import type { GlobalOptions } from '../../connection/with-client.ts';
 interface ExportFlags {
   readonly file?: string;
   readonly as?: DocumentFormat;
-  /** False for --no-acl. */
+  /** True to export the ACLs of the nodes; false with --no-acl. */
   readonly acl: boolean;
 }
 

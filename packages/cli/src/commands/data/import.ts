@@ -16,7 +16,7 @@ import { globalsOf, withClient } from '../../connection/with-client.ts';
 interface ImportFlags {
   readonly dryRun?: boolean;
   readonly prune?: boolean;
-  /** False for --no-acl. */
+  /** True to import the ACLs of the nodes; false with --no-acl. */
   readonly acl: boolean;
   readonly onConflict: 'skip' | 'overwrite' | 'fail';
 }

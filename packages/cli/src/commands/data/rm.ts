@@ -34,7 +34,7 @@ export function registerRm(program: Command, context: Context): void {
         const below = flags.recursive === true ? await listBelow(client, path, call) : [];
         const question = `Delete ${below.length + 1} nodes at and below ${path}`;
         if (below.length > 0 && !(await confirmed(context, globals, question))) return 0;
-        // A wrong version must fail before the children are deleted.
+        // Check --version first, so that a mismatch fails before any child is deleted.
         if (below.length > 0 && version !== 'any') await client.multi().check(path, version).commit(call);
         below.reverse();
         if (below.length > 0) await checkDeletes({ client, call }, [...below, path]);

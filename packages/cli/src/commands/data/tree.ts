@@ -49,7 +49,7 @@ interface DrawOptions {
   readonly colors: Colors;
 }
 
-/** `nodes` must be in pre-order, as `walk` yields them. */
+/** Draws a subtree as lines of text. `nodes` must be in pre-order, as `walk` yields them. */
 function draw(nodes: readonly WalkedNode[], style: DrawOptions): string[] {
   const more = hasNextSibling(nodes);
   // For every depth, the vertical lines of the ancestors.

@@ -54,7 +54,7 @@ function writeOfSameSize({ text }: Operation): Write {
   return plainWrite(verb === 'create' ? 'create' : verb === 'set' ? 'setData' : 'delete', path, data);
 }
 
-/** Lines that are empty or begin with # are skipped. */
+/** Parses one operation per line. Lines that are empty or begin with # are skipped. */
 function parse(text: string): Operation[] {
   const written = text.split('\n').map((line) => line.trim());
   const found = written.filter((line) => line !== '' && !line.startsWith('#'));

@@ -7,7 +7,7 @@ import type { FlatSettings, RunningServer } from '@corral/server';
 export const consoleUrlOf = ({ adminUrls, server }: RunningServer): string =>
   `${adminUrls[0]}/ui/#token=${server.oneTimeToken()!}`;
 
-/** The operations that keys.ts needs from a member. */
+/** A server of the development ensemble, as the interactive commands in keys.ts control it. */
 export type Member = Pick<InProcessMember, 'role' | 'restart' | 'kill' | 'cutOff'>;
 
 export class InProcessMember {
@@ -39,7 +39,7 @@ export class InProcessMember {
     return consoleUrlOf(running);
   }
 
-  /** Partitions the server first to prevent a leader handover, so that its peers see a crash. */
+  /** Stops the server after partitioning it, so that its peers see a crash instead of a leader handover. */
   async kill(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;

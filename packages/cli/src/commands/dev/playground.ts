@@ -23,7 +23,7 @@ export interface Playground {
   readonly consoleUrls: readonly string[];
   /** The CA certificate that clients must trust. Set only with TLS. */
   readonly caFile?: string;
-  /** Ordered by server id. Empty for a standalone server. */
+  /** The servers of the ensemble, ordered by id. Empty for a standalone server. */
   readonly members: readonly Member[];
   readonly stop: () => Promise<void>;
 }

@@ -125,7 +125,7 @@ function doctor(options: OnDirectory, output: OutputFormat, context: Context): P
   return examine(directories, output, context);
 }
 
-/** Deletes only useless files. Repairs that can lose data need --repair. */
+/** Implements --fix, which deletes only leftover files. Repairs that can lose data need --repair. */
 async function fixAndPrint(
   directories: DataDirectories,
   dryRun: boolean,

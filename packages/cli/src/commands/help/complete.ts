@@ -10,7 +10,7 @@ import { joined } from '../../nodes/walk.ts';
 import { lines } from '../../lib/verb.ts';
 import { withClient } from '../../connection/with-client.ts';
 
-/** A short timeout keeps Tab responsive. */
+/** Timeout for fetching path completions; short, to keep Tab responsive. */
 const queryMs = 1000;
 
 export function registerComplete(program: Command, context: Context): void {

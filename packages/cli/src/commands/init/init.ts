@@ -119,7 +119,7 @@ async function writeFiles(dir: string, files: Files, isSecret: (name: string) =>
   for (const [name, content] of files) {
     const path = join(dir, name);
     await mkdir(dirname(path), { recursive: true });
-    // Remove first: an existing file would keep its mode, and a symlink would be followed.
+    // Remove the old file before writing: it would keep its mode, and a symlink would be followed.
     await rm(path, { force: true });
     await writeFile(path, content, { flag: 'wx', mode: isSecret(name) ? 0o600 : 0o666 });
   }

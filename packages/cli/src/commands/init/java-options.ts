@@ -65,7 +65,7 @@ function attempt<T>(read: () => T): T | undefined {
   }
 }
 
-/** Debian's service passes JAVA_OPTS to the JVM; zkServer.sh passes the other two. */
+/** Variables with JVM options. Debian's service uses JAVA_OPTS; zkServer.sh uses SERVER_JVMFLAGS and JVMFLAGS. */
 const flagVariables = ['JAVA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 const scriptBytesMax = 1 << 16;
 

@@ -11,9 +11,9 @@ const token = new RegExp(String.raw`[ \t\r]+|\\\n|#.*|((?:${piece})+)|([^])`, 'g
 const pieces = new RegExp(piece, 'g');
 const inQuotes = new RegExp(String.raw`\\[\n"\\$\x60]|${substitution}|\$\w+|\$[({]|\x60`, 'g');
 
-/** Commands that assign nothing. */
+/** Shell commands that set no variable, and so can be skipped when reading a script. */
 const harmless = ['ulimit', 'umask', 'echo', 'mkdir', ':'];
-/** Bounds expansion, since `A=$A$A` doubles a value with each line. */
+/** Maximum length of an expanded shell variable, since `A=$A$A` doubles a value with each line. */
 const valueLengthMax = 1 << 16;
 
 /**

@@ -126,7 +126,7 @@ function refuse(problems: readonly string[]): void {
     throw new ProblemsFound(['Corral cannot take over yet, and nothing was written:', ...problems].join('\n  '));
 }
 
-/** Prefers the owner of version-2, which ZooKeeper creates. dataDir may be a mount point owned by root. */
+/** The owner of ZooKeeper's data. Prefers that of version-2, since dataDir may be a mount point owned by root. */
 const ownerOf = (dataDir: string) =>
   [join(dataDir, 'version-2'), dataDir]
     .filter(existsSync)

@@ -13,7 +13,7 @@ export class Keys {
   readonly #dir: string;
   readonly #written = new Map<string, string>();
 
-  /** `dir` is the output directory. */
+  /** `dir` receives the generated key stores and JAAS file. */
   constructor(mounted: Mounted, dir: string) {
     this.#mounted = mounted;
     this.#dir = dir;

@@ -33,13 +33,13 @@ export class Mounted {
     return existsSync(this.path(name));
   }
 
-  /** Throws when the file is missing. */
+  /** Reads a file of the mounted ConfigMap or Secrets. Throws when it is missing. */
   text(name: string): string {
     const file = this.path(name);
     return decodeFile(file, readFileSync(file), /\.(cfg|crt|key)$/.test(name) ? 'latin1' : 'refuse');
   }
 
-  /** Throws UsageError if the password is empty or has a newline, which other readers of the Secret would not trim. */
+  /** Reads a password from a mounted Secret. Throws UsageError if it is empty or contains a newline. */
   password(name: string): string {
     const text = this.text(name);
     if (/^[^\r\n]+$/.test(text)) return text;

@@ -59,7 +59,7 @@ export async function askPeer(member: Member, statePort: number | undefined, hos
       : await fourLetterWord('stat', { host, port: statePort }, queryTimeoutMs).catch(() => '');
   const [word, name] = answer.split(' ');
   const state = states.find((known) => known === word);
-  // A cached address may have passed to another pod, which must not count twice.
+  // Check the name in the answer: a cached IP address may now belong to another pod, which must not count twice.
   if (state !== undefined && name !== hostOf(member))
     return { state: undefined, problem: 'another pod has its address' };
   const facts = await askServer({ host, port: member.client?.port ?? 2181 }, queryTimeoutMs);

@@ -23,7 +23,7 @@ function grouped<T>(items: readonly T[], keyOf: (item: T) => string): [string, T
 /** Addresses, ports and paths are expected to differ between members. */
 const ownKeys = /(Port|Address|Host|Dir|File|Path|\.location|\.config)$|^(peerType$|authProvider)/;
 
-/** Settings that Corral uses and whose reported values differ between members. */
+/** Lists the settings whose values differ between members, ignoring those that Corral does not use. */
 export function differences(members: readonly Member[]): { key: string; text: string }[] {
   const used = members
     .flatMap(({ settings }) => settings)

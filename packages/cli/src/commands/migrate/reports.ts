@@ -98,7 +98,7 @@ function clientLines(hosts: readonly ClientHost[], used: Record<string, number>,
       atLeast === null ? 'unknown' : `${atLeast} or newer`,
     ]);
   const table = tableText([['HOST', 'SESSIONS', 'SHORTEST TIMEOUT', 'LAST REQUESTS', 'PROTOCOL'], ...rows]);
-  // srvr counts our own connection too.
+  // Subtract one connection per member: `srvr` also counts the connection that sent it.
   const total = members.reduce((sum, member) => sum + Math.max(0, (member.clients ?? 0) - 1), 0);
   const inUse = Object.entries(used).map(([feature, count]) => `${feature}: ${count}`);
   return [

@@ -51,7 +51,7 @@ export async function plan(options: Options, context: Context): Promise<void> {
   const check = [
     ...(goal.to === 'ZooKeeper' ? ['--back'] : []),
     ...(goal.mayExpireSessions ? ['--expire-sessions'] : []),
-    // List all addresses, because each member is down during its step.
+    // The printed command lists all members, because each one is down while it is being migrated.
     ...['-s', facts.connectString],
     ...(options.target.context === undefined ? [] : ['--context', options.target.context]),
     ...(options.admin === undefined ? [] : ['--admin', options.admin]),
@@ -89,7 +89,7 @@ export async function check(member: string | undefined, options: Options, contex
   }
 }
 
-/** Checks the local zoo.cfg, only once: servers do not report their files, and waiting cannot fix them. */
+/** Checks this machine's zoo.cfg. Runs once, even with --wait, because waiting cannot fix a file. */
 async function checkFile(file: string, context: Context): Promise<void> {
   const found = await reviewFile(file, context);
   const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);

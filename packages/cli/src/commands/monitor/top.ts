@@ -28,7 +28,7 @@ interface Row {
   readonly received: number | null;
   readonly sent: number | null;
   readonly queued: number | null;
-  /** Minimum, average and maximum in milliseconds, as the server counts them. */
+  /** Request latency as `min/avg/max` in milliseconds, as the server reports it. */
   readonly latency: string | null;
   readonly nodes: number | null;
 }

@@ -26,7 +26,7 @@ interface TakeFlags {
 /** Above this item size, first test that the server accepts the request: its jute.maxbuffer may be low. */
 const safeBytes = 8192;
 
-/** The identity codec. Items that programs enqueue as JSON are read as JSON text. */
+/** A codec that passes bytes through unchanged, so items enqueued as JSON are read as JSON text. */
 const bytes = { encode: (value: Uint8Array) => value, decode: (value: Uint8Array) => value.slice() };
 
 /** Valid UTF-8 as text; anything else in base64, marked by `encoding`. */

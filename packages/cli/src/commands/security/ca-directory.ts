@@ -46,7 +46,7 @@ export class CaDirectory {
     await writeAtomically(this.crlFile, await revocationList(authority, []));
   }
 
-  /** The names that have a key store in this directory. */
+  /** The names of the certificate holders that have a key store in the CA directory. */
   names(): string[] {
     this.#mustExist();
     const files = readdirSync(this.#dir).filter((file) => file.endsWith('.pem'));

@@ -42,7 +42,7 @@ export function launch([command, ...args]: readonly string[], { cwd, env, log, p
   };
 }
 
-/** Undefined when the file does not exist or has no number. */
+/** Reads a pid file. Undefined when it does not exist or holds no number. */
 export function readPid(file: string): number | undefined {
   try {
     const pid = Number(readFileSync(file, 'utf8'));
@@ -75,7 +75,7 @@ export function isServer(pid: number, writtenAfter?: string): boolean {
   }
 }
 
-/** Start time in Unix milliseconds. */
+/** The start time of a process, in Unix milliseconds. */
 function startedAt(pid: number): number {
   const boot = Number(/^btime (\d+)$/m.exec(readFileSync('/proc/stat', 'utf8'))?.[1]);
   return (boot + Number(factsOf(pid)[19]) / ticksPerSecond) * 1000;

@@ -25,7 +25,7 @@ export interface Service {
 }
 
 const pollMs = 100;
-/** A process that is still alive after this time counts as started; it may still be loading data. */
+/** A background server that is still alive after this time counts as started; it may still be loading data. */
 const startMsMax = 10_000;
 const stopMsMax = 60_000;
 const queryMs = 3000;

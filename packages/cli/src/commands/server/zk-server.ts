@@ -10,7 +10,7 @@ export interface ZkServerLine {
   readonly argv: readonly string[];
 }
 
-/** Undefined for arguments on which zkServer.sh prints its usage. */
+/** Parses the arguments of zkServer.sh. Undefined where that script would print its usage. */
 export function parseZkServer(
   words: readonly string[],
   env: Readonly<Record<string, string | undefined>>,

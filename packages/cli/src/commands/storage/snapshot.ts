@@ -110,7 +110,7 @@ async function save(
   }
 }
 
-/** Validates the file first, because servers differ in how they handle a corrupt snapshot. */
+/** Uploads a snapshot, after validating it locally: servers differ in how they handle a corrupt one. */
 async function restore(
   file: string,
   admin: string | undefined,

@@ -15,7 +15,7 @@ import * as settings from './settings-commands.ts';
 import type { PrivilegedName } from './snapshot-commands.ts';
 import { voteCommands } from './vote-commands.ts';
 
-/** Excludes the privileged commands of snapshot-commands.ts. */
+/** The names of the admin commands, except the privileged ones of snapshot-commands.ts. */
 type CommandName = Exclude<AdminCommandName, PrivilegedName>;
 
 export interface Command<Name extends CommandName = CommandName> {

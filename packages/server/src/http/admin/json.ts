@@ -41,7 +41,7 @@ export function repeating<T>(text: (of: T) => string): (of: T) => string {
 
 type Rows<K, T> = Iterable<readonly [K, Iterable<T>]>;
 
-/** A response, printed in key order. */
+/** The fields of an admin command's JSON response, printed in insertion order. */
 export type Fields = Readonly<Record<string, Json>>;
 
 /** The response to a command, or an error. Objects with dynamic keys may be given as maps. */

@@ -56,7 +56,7 @@ export class Api {
   async #mount(app: FastifyInstance): Promise<void> {
     serveUi(app, this.#parts.facts.config);
     await app.register(async (scope) => {
-      // Read a body only after authentication.
+      // Disable Fastify's body parsers: the API reads a request body only after authentication.
       scope.removeAllContentTypeParsers();
       scope.addContentTypeParser('*', (_request, _payload, done) => done(null));
       scope.setErrorHandler((error, _, reply) => sendProblem(reply, this.#problemOf(error)));

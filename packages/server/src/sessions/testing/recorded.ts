@@ -29,7 +29,7 @@ export function recordedReplica(options: Partial<ReplicaOptions> = {}) {
   return { replica, ...recorded };
 }
 
-/** Three members with a leader. */
+/** Creates an in-memory ensemble of three servers that record session histories, and elects a leader. */
 export function recordedCluster(options: Partial<ReplicaOptions> = {}) {
   const cluster = new MemoryCluster(3);
   const reports = new Map<number, SessionReports>();

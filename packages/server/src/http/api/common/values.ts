@@ -14,7 +14,7 @@ export const statJson = (stat: Stat): StatJson => ({
   ephemeralOwner: stat.ephemeralOwner === 0n ? null : formatSessionId(stat.ephemeralOwner),
 });
 
-/** Precomputed by permission mask, since an ACL may have thousands of entries. */
+/** The `cdrwa` text of every permission mask, precomputed because an ACL may have thousands of entries. */
 const permTexts = Array.from({ length: 32 }, (_, bits) => permText(bits));
 
 export const aclEntryJson = ({ perms, id }: Acl): AclEntry => ({

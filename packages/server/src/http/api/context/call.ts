@@ -26,10 +26,10 @@ export interface ApiParts {
   readonly onError: (error: unknown) => void;
 }
 
-/** One request. Its caller has the capability that the route needs. */
+/** The context of one API request, whose caller is already authorized for the route. */
 export interface Call extends ApiParts {
   readonly caller: Caller;
-  /** The session that the caller's identities share. It connects with its first request. */
+  /** The ZooKeeper session shared by all HTTP callers with the same identities. It connects on first use. */
   readonly session: Session;
   /** Runs work in time slices. Use it for anything that may take longer than a millisecond. */
   readonly scans: Scans;

@@ -4,7 +4,7 @@
 import type { EventData, TopicName } from '@corral/api';
 import type { Call } from './call.ts';
 
-/** Undefined if nothing happened. `lost` if the changes are no longer available; the reader then gets a `reset`. */
+/** The result of polling a topic: undefined without changes, `lost` if they are no longer available. */
 export type Polled<N extends TopicName> = EventData<N> | undefined | 'lost';
 
 export interface Feed<N extends TopicName> {

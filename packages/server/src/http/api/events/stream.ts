@@ -14,7 +14,7 @@ export const streamLimits = {
   pollMs: 250,
   floodedPollMs: 1000,
   heartbeatMs: 15_000,
-  /** A reader that is stalled for this long is disconnected. */
+  /** An event stream whose client reads nothing for this long is closed. */
   stalledMsMax: 60_000,
   /** If the events of one poll exceed this length, the reader gets a `reset` event instead. */
   batchCharactersMax: 1 << 20,
@@ -36,7 +36,7 @@ export class EventStream {
   readonly output = new PassThrough();
   readonly #call: Call;
   readonly #feeds: { readonly name: TopicName; readonly feed: Feed<TopicName> }[] = [];
-  /** The reader has been sent everything up to this zxid. */
+  /** The client of this event stream has been sent all events up to this zxid. */
   #position = 0;
   #wroteAt = performance.now();
   /** True if a poll was skipped because of backpressure. */

@@ -12,7 +12,7 @@ import type { Feed } from '../context/feed.ts';
 type Mode = keyof typeof addWatchModes;
 
 export const watchLimits = {
-  /** Time a watch outlives its last reader, so that a disconnected reader can resume. */
+  /** Time a watch is kept after its last event stream closes, so that a reconnecting client can resume. */
   lingerMs: 10_000,
   perSessionMax: 1000,
 } as const;
@@ -37,7 +37,7 @@ class Watch {
     this.#removed = removed;
   }
 
-  /** The session's log has every change after this zxid. Infinity while the watch is not set. */
+  /** The zxid after which all events of this watch were recorded. Infinity while the watch is not set. */
   get completeAfter(): number {
     const { connection, changes } = this.#session;
     if (connection === undefined || this.#registration?.connection !== connection) return Infinity;

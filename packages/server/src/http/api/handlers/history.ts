@@ -64,7 +64,7 @@ export function historyHandlers() {
   } satisfies Partial<Handlers>;
 }
 
-/** A snapshot holds every node, so it is only for a caller who may read them all. */
+/** Why the caller may not download a snapshot, if so. It holds every node, so all must be readable. */
 function backupRefusal({ facts, host, caller }: Call, lastAt: number): ProblemError | undefined {
   const { config } = facts;
   const forbidden = (why: string): ProblemError => new ProblemError('Forbidden', why);

@@ -17,7 +17,7 @@ export interface Paging {
 export class Ranking<T> {
   readonly #limit: number;
   readonly #after: SortKey | undefined;
-  /** Entries that sort after this key cannot be on the page. */
+  /** Cutoff for the page being collected: entries that sort after this key are discarded. */
   #worst: SortKey | undefined;
   #kept: { readonly sortKey: SortKey; readonly item: T }[] = [];
   #total = 0;
@@ -37,7 +37,7 @@ export class Ranking<T> {
     if (this.#kept.push({ sortKey, item }) > 2 * this.#limit + 1) this.#worst = this.#trim();
   }
 
-  /** Keeps one extra entry, to detect whether there is a next page. */
+  /** Discards entries beyond the page size, but keeps one extra to detect whether there is a next page. */
   #trim(): SortKey | undefined {
     this.#kept = this.#kept.sort((a, b) => compare(a.sortKey, b.sortKey)).slice(0, this.#limit + 1);
     return this.#kept.at(-1)?.sortKey;

@@ -10,7 +10,7 @@ import type { Pace, Steps } from '../../../util/scans.ts';
 /** Maximum ACL entries decoded from a transaction. Dropping the rest is safe: entries only grant permissions. */
 export const aclEntriesMax = 1000;
 
-/** The header fields between the session id and the time. */
+/** Size of the cxid and zxid, which lie between the session id and the time in a transaction header. */
 const cxidAndZxidBytes = 12;
 const digestBytes = 12;
 

@@ -4,7 +4,7 @@
 export const changeLimits = { countMax: 2000, charactersMax: 256 << 10 } as const;
 
 export interface Change {
-  /** One of `eventTypes`. */
+  /** The watch event type, as its number in the client protocol (`eventTypes`). */
   readonly type: number;
   readonly path: string;
   readonly zxid: number;

@@ -47,7 +47,6 @@ export class LocalConnection implements Link {
     host.opened(this, origin);
   }
 
-  /** Requests that have no reply yet. */
   get inFlight(): number {
     return this.#waiting.length;
   }

@@ -10,7 +10,7 @@ export const sessionsMax = 128;
 
 export class SessionPool {
   readonly #parts: SessionParts;
-  /** Least recently used first. */
+  /** The open API sessions by their identities, least recently used first. */
   readonly #sessions = new Map<string, Session>();
   #isClosed = false;
 

@@ -95,7 +95,7 @@ export class Session {
     await pauseIfLarge(data?.length ?? 0);
     const send = (): Promise<Reply<JuteReader>> => this.send(row.code, write, { path });
     const { response, zxid } = await send().catch((error: unknown) => {
-      // Reads are safe to retry.
+      // Retry only a read after ConnectionLoss: a write may already have been committed.
       if (row.access === 'write' || (error as ProblemError).problem?.code !== 'ConnectionLoss') throw error;
       return send();
     });

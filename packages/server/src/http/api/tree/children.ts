@@ -71,7 +71,7 @@ function startOf({ cursor, offset, from, order }: Query, listing: Listing): numb
   return cursor === undefined ? Math.min(offset ?? 0, listing.nodes.length) : positionAfter(cursor, listing, order);
 }
 
-/** The cursor names the last child of a page, so it stays valid when children come and go. */
+/** Where the next page starts. The cursor names a child, so it stays valid when children come and go. */
 function positionAfter(cursor: string, listing: Listing, order: Query['order']): number {
   const { tree } = listing;
   const [itsOrder, last, czxid, start] = partsOfCursor<[string, number, number, string]>(cursor, ['', 0, 0, '']);

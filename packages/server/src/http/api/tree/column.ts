@@ -4,7 +4,7 @@
 const pageBits = 12;
 const inPage = (1 << pageBits) - 1;
 
-/** Numbers by the index of a node; all are 0 at first. */
+/** Stores one number per znode, addressed by the node's index in the tree. Unset entries are 0. */
 export class Column {
   readonly #pages: (Int32Array | Float64Array | undefined)[] = [];
   readonly #Page: Int32ArrayConstructor | Float64ArrayConstructor;

@@ -8,7 +8,7 @@ import type { Tree } from './reader.ts';
 const listingLimits = {
   /** Minimum number of children for a listing to be cached. */
   keptFrom: 1000,
-  /** The longest sibling list that is traversed without a pause. */
+  /** Maximum children of one node that are traversed without yielding to the event loop. */
   siblingsMax: 10_000,
   keptMax: 8,
   keptMs: 60_000,
@@ -130,7 +130,7 @@ interface Kept {
 export class Listings {
   readonly #kept = new Map<string, Kept>();
 
-  /** A listing that has every change of the children up to now. */
+  /** Returns the sorted children of `parent`, updating a cached listing if they have changed. */
   of(tree: Tree, parent: number, options: ListingOptions, scans: Scans): Promise<Listing> {
     const build = (earlier?: Listing): Promise<Listing> =>
       scans.run((pace) => new Listing(tree, parent, options).build(earlier, pace));

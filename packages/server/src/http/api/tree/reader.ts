@@ -45,7 +45,7 @@ export class TreeReader {
     return 20 + (this.tree.pathLength(node) >> 4) + (this.tree.isOpen(node) ? 0 : this.tree.acl(node).length);
   }
 
-  /** The index of a node on which the caller has a permission of the mask. Throws ProblemError. */
+  /** Finds a node's tree index. Throws ProblemError if it is missing or grants no permission in `mask`. */
   open(path: string, mask: number = perms.read): number {
     const node = this.tree.find(path);
     // Check the access rules before existence, so that the error does not reveal whether a forbidden node exists.

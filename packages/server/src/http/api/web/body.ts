@@ -9,7 +9,7 @@ import { isFromBrowser } from '../../common/cross-site.ts';
 import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
 
 const valuesMax = 5000;
-/** Bytes scanned between pauses. */
+/** Bytes of a request body that are scanned before yielding to the event loop. */
 const countedBytes = 65_536;
 const utf8Bom = Buffer.from('\ufeff');
 const [quote, backslash, comma, bracket, brace] = Buffer.from('"\\,[{');

@@ -72,7 +72,7 @@ export class Logins {
   }
 }
 
-/** Without Path, the cookie is for the directory of the login route, including any prefix that a proxy adds. */
+/** Sets the login cookie. Without Path, it applies to the login route's directory, with any proxy prefix. */
 function setCookie(reply: FastifyReply, value: string, more: string): void {
   reply.header('set-cookie', `${cookieName(reply.request)}=${value}; HttpOnly; SameSite=Strict${more}`);
 }

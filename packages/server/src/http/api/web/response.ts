@@ -8,11 +8,11 @@ import { inSteps } from '../../../net/write-in-steps.ts';
 
 const pieceLength = 32_768;
 
-/** The JSON of a value: objects field by field, arrays entry by entry, and long strings in parts. */
+/** Serializes a value to JSON in small pieces: by object field, array entry, and slice of a long string. */
 function* piecesOf(value: unknown): Generator<string, undefined> {
   if (typeof value === 'string' && value.length > pieceLength) {
     yield '"';
-    // A surrogate pair that is cut here becomes two escapes, which is the same character in JSON.
+    // Slicing may split a surrogate pair. Each half is then escaped, and JSON parsers join them again.
     for (let at = 0; at < value.length; at += pieceLength)
       yield JSON.stringify(value.slice(at, at + pieceLength)).slice(1, -1);
     yield '"';

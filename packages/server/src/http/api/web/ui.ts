@@ -65,7 +65,7 @@ interface LoadedFile {
   readonly encoding: string | undefined;
 }
 
-/** The single executable embeds the files as assets. */
+/** Reads a file of the web console: from disk, or from the assets embedded in the single executable. */
 const read = async (directory: URL, name: string): Promise<Buffer> =>
   isSea() ? Buffer.from(getAsset(`ui/${name}`)) : readFile(new URL(name, directory));
 
