@@ -82,7 +82,7 @@ test('edited code runs, and can neither harm nor freeze the page', async () => {
   assert.match(await runOf(connect(9)), /^failed ConnectError[^]*127\.0\.0\.1:2181 to 2183/);
   assert.equal(await runOf("console.log('<img src=x>')"), 'finished <img src=x>');
   assert.match(await runOf('const = 1'), /^failed SyntaxError.*\(1:7\)/);
-  assert.match(await runOf("import fs from 'node:fs'; fs.rmSync('/')"), /^failed Error: a page has no node:fs/);
+  assert.match(await runOf("import fs from 'node:fs'; fs.rmSync('/')"), /^failed Error: cannot import node:fs/);
   assert.match(await runOf('for (let i = 1; ; i++) console.log(i)'), /^tooMuch 1\n[^]*\n1000$/);
   await example.getByRole('textbox').fill("console.log('spins'); for (;;);");
   await tab.page.keyboard.press('Control+Enter');
