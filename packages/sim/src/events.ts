@@ -16,7 +16,7 @@ export class EventQueue {
   now = 0;
   /** Number of events run. */
   count = 0;
-  /** Picks how many later events with the same due time may run before a new event. If undefined, none may. */
+  /** Picks how many events scheduled later for the same time may overtake a new event. If undefined, none may. */
   placesBack: (() => number) | undefined;
 
   /**

@@ -165,7 +165,7 @@ export class NodeStore {
     return node;
   }
 
-  /** Like `add`, for a path that is in the slab already. `find` misses the node until `list` has been called. */
+  /** Adds a node whose path is already stored at `address`. Path lookups miss it until `list` has indexed it. */
   addUnlisted(parent: number, address: number, length: number): number {
     const at = this.slab.offset(address);
     const unlisted = this.#unlisted;

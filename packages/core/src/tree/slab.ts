@@ -75,7 +75,7 @@ export class Slab {
     to.rawFrom(this.chunk(address), at + from, at + end);
   }
 
-  /** Like `write`, with a length prefix. A list may have a million short fields, so those are copied by words. */
+  /** Writes a stored value as a length-prefixed Jute field. Short values are copied 4 bytes at a time, for speed. */
   writeField(address: number, from: number, end: number, to: JuteWriter): void {
     const length = end - from;
     if (length < 4 || length > wordCopyBytesMax || address < 0) {
@@ -144,7 +144,7 @@ export class Slab {
     return address;
   }
 
-  /** Like `store`, but copies short values by words, because a native copy would allocate a view for each. */
+  /** Copies a value into a new block. Short ones go 4 bytes at a time, since a native copy allocates a view. */
   storeFrom(source: DataView, start: number, size: number): number {
     if (size > wordCopyBytesMax)
       return this.store(new Uint8Array(source.buffer, source.byteOffset + start, size), 0, size);

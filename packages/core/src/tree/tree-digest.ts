@@ -14,7 +14,7 @@ const nativeFromBytes = 512;
 const twoTo16 = 65536;
 const twoTo32 = 4294967296;
 
-/** Sums the 16-bit halves of the CRCs separately, so that each sum stays exact for 2^37 nodes. */
+/** The sum of all nodes' CRC-32s. Their 16-bit halves are added separately, so it stays exact for 2^37 nodes. */
 export class DigestSum {
   #high = 0;
   #low = 0;

@@ -22,7 +22,7 @@ export const sweptPerTurn = 5000;
 /** A watcher's path list is compacted when its stale entries outnumber the live ones by more than this. */
 const staleMax = 16;
 
-/** The watches of one connection. Its id differs from the connection number, which may be reused before `sweep`. */
+/** The watches of one connection. It has its own id, since connection numbers may be reused before its cleanup. */
 interface Watcher {
   readonly id: number;
   readonly connection: number;

@@ -66,7 +66,7 @@ export class DecisionTrace {
     if (proposed !== undefined) this.#probe[step]?.(sid, now - proposed.now, to);
   }
 
-  /** The steps of one transaction, oldest first, with times on the monotonic clock. Cheap for a recent transaction. */
+  /** When a transaction was proposed, acknowledged and committed, on the monotonic clock. Cheap if it is recent. */
   stepsOf(zxid: Zxid): Pick<Event, 'step' | 'sid' | 'now'>[] {
     const steps: Event[] = [];
     for (let back = 1; back <= this.#events.length; back++) {
@@ -78,7 +78,7 @@ export class DecisionTrace {
     return steps;
   }
 
-  /** The steps of one transaction that are still remembered; undefined when none are. */
+  /** The proposal, ACK and commit times of a transaction; undefined once the ring buffer has dropped them all. */
   find(zxid: Zxid): Decision | undefined {
     const events = this.#events.filter(({ from, to }) => from < zxid && zxid <= to);
     if (events.length === 0) return undefined;

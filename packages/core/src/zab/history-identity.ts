@@ -30,7 +30,7 @@ export class HistoryIdentity {
   readonly #random: () => number;
   /** The history id: 0 if there is none, negative while only accepted, positive once committed. */
   #id: number;
-  /** Voters that this server rejected as a prospective leader, with their history id and the time. */
+  /** Voters that this server, while trying to lead, rejected for a different history id: their id, and when. */
   readonly #others = new Map<number, { readonly number: number; readonly at: number }>();
 
   constructor(known: MemberState, disk: ZabDisk, term: Term, id: number, random: () => number) {

@@ -35,8 +35,8 @@ export class Replacement {
    */
   cause: 'stuck' | 'wrong' | undefined;
   /**
-   * A TRUNC that failed, and the epoch of its leader. A snapshot is requested only in that epoch, which is already
-   * accepted: the leader of the next one may need this server's ACKEPOCH for a quorum.
+   * The target zxid and the leader's epoch of a TRUNC that failed. A snapshot is requested instead, but only within
+   * that epoch: an ACKEPOCH that requests one does not count, and a later leader may need it for a quorum.
    */
   uncut: { readonly at: Zxid; readonly epoch: number } | undefined;
   #backoffMs = 0;

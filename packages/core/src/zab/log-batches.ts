@@ -36,7 +36,10 @@ export class LogBatches {
   /** Log bytes handed to the disk so far. */
   bytesAppended = 0;
 
-  /** `accepted(zxid)`: every record up to zxid is durable. `unneeded`: the last zxid whose record has no reader left. */
+  /**
+   * `accepted` is called when the log is durable up to a zxid. `unneeded` returns the zxid up to which the records'
+   * buffers may be reused.
+   */
   constructor(host: LogHost, nextOp: () => DiskOp, accepted: (zxid: Zxid) => void, unneeded: () => Zxid) {
     this.#unneeded = unneeded;
     this.#segments = new LogSegments(host.probe?.recycled);

@@ -124,7 +124,10 @@ export interface Application {
   hasChangesBetween(after: Zxid, before: Zxid): boolean;
   /** Applies the next committed transaction. Returns whether its digest matches; undefined if it is not comparable. */
   deliver(entry: Entry): boolean | undefined;
-  /** After a digest mismatch: withholds all replies until `trust`, and triggers transactions to get more digests. */
+  /**
+   * After a digest mismatch: withholds client replies until `trust` is called, and causes further transactions, whose
+   * digests show if the tree has diverged.
+   */
   doubt(): void;
   trust(): void;
   /** Applies the next transaction of a prospective leader's history. It may be uncommitted, so no client may see it. */

@@ -4,7 +4,7 @@
 const modulus = 65521;
 /** Most bytes to add between modulo reductions: both sums stay below 2^31, so V8 keeps them as integers. */
 const runBytes = 3776;
-/** Sixteen words, so that the second-order sums of a block still fit 16 bits. */
+/** Bytes per Adler-32 block: sixteen 32-bit words, few enough that a block's partial sums fit 16 bits. */
 const blockBytes = 64;
 /** From this size on, reading words outweighs the cost of creating a DataView. */
 const wordsFromBytes = 512;
@@ -28,7 +28,7 @@ export function adler32(bytes: Uint8Array, start = 0, end: number = bytes.length
   return ofFewBytes(bytes, blocksEnd, end, sum);
 }
 
-/** Keeps a sum and a sum of sums for each byte lane of a word. Two lanes share an integer, and so an addition. */
+/** Adler-32 over whole blocks, 4 bytes at a time. Each integer packs two 16-bit sums, which halves the additions. */
 function ofBlocks(words: DataView, start: number, end: number, seed: number): number {
   let a = seed & 0xffff;
   let b = seed >>> 16;

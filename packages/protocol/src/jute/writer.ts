@@ -52,8 +52,8 @@ export class JuteWriter {
   }
 
   /**
-   * Like `detach`, but keeps using the rest of the buffer while another message of this size fits. Allocating a buffer
-   * costs more than writing a short message.
+   * Returns the written bytes without copying. The rest of the buffer stays in use while another message of this size
+   * fits, because allocating a buffer costs more than writing a short message.
    */
   split(capacity: number): Uint8Array {
     const rest = this.bytes.length - this.length;

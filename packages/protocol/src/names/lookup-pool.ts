@@ -19,7 +19,7 @@ export class LookupPool {
   #maySpawn = true;
   /** The command that runs `lookupProgram`. Undefined by default in Electron and in a single executable. */
   command: readonly string[] | undefined;
-  /** Runs all lookups but that of localhost in child processes, so that none delays the exit. */
+  /** If true, all lookups except localhost run in child processes, so that none can delay this process's exit. */
   isIsolated: boolean;
   /** The original dns.lookup, for a program that replaces it by this resolver. */
   dnsLookup: DnsLookup | undefined;

@@ -10,7 +10,10 @@ export interface EnsembleConfig {
   /** Zxid of the reconfig transaction that created this configuration; 0 if reconfiguration is disabled. */
   readonly version: Zxid;
   readonly members: ReadonlyMap<number, Member>;
-  /** Server ids by group id, in a hierarchical ensemble. Every participant is in exactly one group; others have no vote in theirs. */
+  /**
+   * Server ids by group id, in a hierarchical ensemble. Every participant is in exactly one group; a non-participant in
+   * a group has no vote.
+   */
   readonly groups?: ReadonlyMap<number, readonly number[]>;
   /** Votes by server id, for every participant; given whenever groups are. */
   readonly weights?: ReadonlyMap<number, number>;

@@ -124,7 +124,7 @@ export const ballotNone = -1;
 export interface Notification extends Ballot {
   /** The notification's format version; 0 for the two unversioned formats of old releases. */
   readonly version: number;
-  /** The sender's committed configuration; absent before version 2. May be anything: see `parseEnsembleConfig`. */
+  /** The sender's committed configuration as unvalidated text; absent before notification format version 2. */
   readonly config: string | undefined;
 }
 

@@ -83,7 +83,9 @@ export interface QuorumPacket {
   /** `zxidNone` for packet types that carry no zxid. */
   readonly zxid: Zxid;
   readonly data: Uint8Array | null;
-  /** Null except in requests. A leader treats null differently from an empty list. */
+  /**
+   * The client's identities in a REQUEST packet, otherwise null. A leader treats null and an empty list differently.
+   */
   readonly authinfo: readonly Id[] | null;
 }
 

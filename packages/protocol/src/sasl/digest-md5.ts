@@ -23,7 +23,7 @@ export type SaslStep =
   | { readonly kind: 'proven'; readonly token: Uint8Array; readonly user: string }
   | { readonly kind: 'failed' };
 
-/** The server's side of one exchange, in any mechanism: answers each token of the client. */
+/** The server's side of one SASL exchange, in any mechanism: answers each token of the client. */
 export type SaslAcceptor = (token: Uint8Array) => SaslStep;
 
 export interface DigestLogin {
@@ -39,8 +39,8 @@ export const digestSecret = ({ username, password }: DigestLogin, realm: string)
   md5(join(latin1OrUtf8(username), ':', latin1OrUtf8(realm), ':', latin1OrUtf8(password)));
 
 /**
- * The client's side: answers each challenge, starting with an empty one, and returns null once the server has proven itself.
- * Throws when the server fails to.
+ * The client's side of DIGEST-MD5: answers each challenge, starting with an empty one, and returns null once the server
+ * has proven itself. Throws when the server fails to.
  */
 export function digestInitiator(
   login: DigestLogin,

@@ -99,8 +99,8 @@ export class Hold implements AsyncDisposable {
   }
 
   /**
-   * Like `confirm`, without a round trip, for a caller that has just seen the nodes in a list of children. The watches
-   * are set in the background, and detect any change since that list.
+   * Marks the lock or permit as held without a round trip, for a caller that has just seen the nodes in a list of
+   * children. The watches are set in the background, and detect any change since that list.
    */
   confirmSeen(): boolean {
     const isHeld = this.#begin();

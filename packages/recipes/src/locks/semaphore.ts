@@ -171,7 +171,7 @@ export class Semaphore {
     }
   }
 
-  /** Takes all permits in one transaction, provided that it is still our turn. */
+  /** Takes all permits in one transaction, provided that this client is still first in the wait queue. */
   async #createLeases(
     zk: Client,
     turn: Hold,

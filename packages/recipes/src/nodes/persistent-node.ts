@@ -131,7 +131,7 @@ export class PersistentNode implements AsyncDisposable {
     throw new ConflictError(`the persistent node ${this.#path} was closed before its data was written`);
   }
 
-  /** Takes one step to give the node our session and data. Returns true if nothing is left to do until it changes. */
+  /** Makes one attempt to create or update the node. Returns true once this session owns it and its data is current. */
   async #step(waiter: Waiter): Promise<boolean> {
     const { signal } = waiter;
     try {

@@ -110,7 +110,7 @@ export class Auditor {
     this.#knownSnapshots.set(sid, new Set());
   }
 
-  /** `replace` fills the disk with the data of another ensemble, whose transactions the checkers must ignore. */
+  /** Runs `replace`, which fills a server's disk with another ensemble's data, and exempts that data from checks. */
   foreign(sid: number, replace: () => void): void {
     const view = this.ghost.server(sid);
     view.isDamaged = view.isForeign = true;

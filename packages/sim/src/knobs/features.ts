@@ -3,7 +3,7 @@
 import type { Random } from '../base/random.ts';
 
 export interface Features {
-  /** 1: sessions are local, and cannot have ephemerals. 2: they become global with their first ephemeral. */
+  /** Local sessions. 0: off. 1: on, without ephemerals. 2: on, and upgraded to global by their first ephemeral. */
   readonly localSessions: number;
   /** Number of hierarchical quorum groups, filled round-robin with the voters; 0 for a plain majority. */
   readonly groups: number;
@@ -22,7 +22,7 @@ export interface Features {
   readonly sequencesLeft: number;
   /** If 1, read-only mode is enabled: a server without a quorum serves reads. */
   readonly readOnly: number;
-  /** 1: clients count their xids from 1 on each connection, as kazoo does. */
+  /** If 1, clients count their xids from 1 on each connection, as kazoo does. */
   readonly xidsRestart: number;
   /** Size limits of a request and a transaction, in bytes. Model clients test these limits when they are small. */
   readonly frameBytesMax: number;

@@ -49,7 +49,7 @@ export interface Knobs extends Features {
   readonly anyOrder: number;
 }
 
-/** Legal but rare behaviors. The knob of the same name sets the rate for `World.chance`. */
+/** Legal but rare behaviors, such as a late timer. The simulation parameter of the same name sets each one's rate. */
 export type Perturbation = 'splitDelivery' | 'lateTurn' | 'lateTimer' | 'newLogFile' | 'anyOrder';
 
 export const plainKnobs: Knobs = {

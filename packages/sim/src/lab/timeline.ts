@@ -46,7 +46,7 @@ export interface Flight {
 const stepPattern = /^step (\d+)(?: of (.+))?$/;
 /** Matches the scenario statements that only wait or check, and inject no request or fault. */
 const waitPattern = /^(run|settle|elect|await|expect|mark|step \d+$)/;
-/** Characters of the scenario limit reserved for a `step 100000 of ` prefix and one more `step` statement. */
+/** Characters kept free below the scenario's length limit, for the `step` text that rewinding may have to add. */
 const stepRoom = 32;
 const fullMessage = `a run has at most ${labLimits.moments} events and ${labLimits.scenario} characters; go back, or start again`;
 

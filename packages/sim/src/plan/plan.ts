@@ -33,13 +33,13 @@ export type RequestKind =
   | ('reconfigure' | 'reconfigureTwice');
 
 export interface Step {
-  /** Group name and index. It also names the step's random stream, so renaming a group changes the runs. */
+  /** Id of this planned fault or request: its group's name and an index. It also seeds the step's random numbers. */
   readonly id: string;
   readonly kind: FaultKind | RequestKind;
   readonly trigger: Trigger;
 }
 
-/** A step runs after event number `at`, or `later` events after the n-th packet of a type. */
+/** When a planned fault or request runs: after event number `at`, or `later` events after the nth packet of a type. */
 export type Trigger =
   | { readonly kind: 'event'; readonly at: number }
   | { readonly kind: 'packet'; readonly name: PacketName; readonly nth: number; readonly later: number };

@@ -29,7 +29,7 @@ export interface RunKnobs extends Knobs {
   readonly writer: number;
   /** Percentage of writes after which another client syncs and reads. */
   readonly echoes: number;
-  /** 1: after each leader change, one client writes at the new leader and the others sync and read. */
+  /** If 1, after each leader change one client writes at the new leader, and the others sync and read. */
   readonly newsAsked: number;
   /** Session timeout of all clients, in ticks. */
   readonly sessionTicks: number;

@@ -19,7 +19,10 @@ const runsOf = (text: string): string[] => text.match(/\p{sc=Han}+|(?:(?!\p{sc=H
 const isChinese = (run: string): boolean => /^\p{sc=Han}/u.test(run);
 const pairsOf = (run: string): string[] => Array.from(run, (_, at) => run.slice(at, at + 2));
 
-/** Splits text into index terms. Chinese yields each character pair and the last character, so any one is found. */
+/**
+ * Splits text into index terms. Chinese yields each character pair and the last character, so that a search for any
+ * single character matches.
+ */
 const indexTerms = (text: string): string[] => runsOf(text).flatMap((run) => (isChinese(run) ? pairsOf(run) : run));
 const queryTerms = (text: string): string[] =>
   runsOf(text).flatMap((run) => (isChinese(run) && run.length > 1 ? pairsOf(run).slice(0, -1) : run));

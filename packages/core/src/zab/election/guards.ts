@@ -38,7 +38,7 @@ export class Guards {
   /** Each sender's latest election notification, received since this server was last part of a quorum. */
   readonly #lastReceived = new Map<number, Notification>();
   readonly #loggedAt = new Map<Obstacle['kind'], number>();
-  /** The current epoch at startup, if the server started without a vote. Synchronization raises it. */
+  /** If this server started without the right to vote: its currentEpoch then. A higher one means it has synced. */
   readonly #unverifiedEpoch: number | undefined;
   #checkAt: number | undefined;
   /** Connected voters that did not count toward a quorum in this server's last attempt to lead. */

@@ -55,9 +55,8 @@ export class ElectionMesh {
   }
 
   /**
-   * The evidence that messages from `sid` come from that member. A server with a larger id is never dialed for
-   * messages, so the best evidence is that its address accepts connections. Probes the address if it was not reached
-   * recently.
+   * Rates the evidence that messages from `sid` come from that member. A server with a larger id always opens the
+   * connection itself, so this can only check that its address is reachable, and does so if it has not recently.
    */
   proofOf(sid: number): Proof {
     const peer = this.#peers.get(sid);

@@ -31,7 +31,7 @@ export interface ElectionOptions {
   readonly send: (to: number, notification: OwnNotification) => void;
   readonly isConnected: (sid: number) => boolean;
   readonly decided: (vote: Vote) => void;
-  /** The evidence that messages from `sid` come from that member. May start a probe for a later call. */
+  /** Rates the evidence that messages from `sid` come from that member. May test its address in the background. */
   readonly proof?: (sid: number) => Proof;
   /** Offers a newer configuration from a notification. Returns whether it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;

@@ -286,7 +286,7 @@ export class Poll {
     )?.leader;
   }
 
-  /** Once this server has won: the voters that did not vote for it, who may not know a joining voter it needs. */
+  /** After winning: the voters that did not vote for this server. They may not know of a joining voter it needs. */
   get unawareVoters(): number[] {
     const { sid } = this.#o;
     if (this.decision?.leader !== sid) return [];

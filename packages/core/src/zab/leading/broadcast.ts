@@ -33,7 +33,7 @@ export class Broadcast implements Ordering {
   readonly #learners: ReadonlyMap<number, LearnerProgress>;
   readonly epochStart: Zxid;
   readonly #streams: Streams;
-  /** Last zxid proposed, reported to the trace, and durable locally. Each is between `epochStart` and `#proposed`. */
+  /** The last zxid proposed. The next two fields, the last traced and the last durable zxid, never exceed it. */
   #proposed: Zxid;
   #traced: Zxid;
   #ownAcked: Zxid;
@@ -42,7 +42,7 @@ export class Broadcast implements Ordering {
   #awaitedSince = Infinity;
   readonly #confirmations: Confirmations;
   readonly #pending: PendingConfig;
-  /** Set when the current step commits, so that `flush` sends the COMMITs at once. */
+  /** Set when handling the current input has committed a proposal, so that `flush` sends the COMMITs at once. */
   #hasCommitted = false;
   /** Set once a reconfiguration designates another leader. Nothing is proposed or committed afterwards. */
   #isOver = false;
@@ -272,7 +272,7 @@ export class Broadcast implements Ordering {
     }
   }
 
-  /** Pings the learners that serve. Answers are matched by counting, and Apache's learners give none before UPTODATE. */
+  /** Pings the learners past UPTODATE only: replies are matched by count, and Apache learners send none earlier. */
   ping(): void {
     const answers = new Map<LearnerProgress, number>();
     this.flushStreams();

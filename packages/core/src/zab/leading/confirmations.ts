@@ -11,7 +11,7 @@ interface PendingSync {
   /** Last zxid proposed before the sync. */
   readonly after: Zxid;
   readonly done: (() => void)[];
-  /** The number of ping replies that each learner must reach; undefined until the ping is sent. */
+  /** Per learner, the count of ping replies that confirms this sync; undefined until its ping is sent. */
   needed: ReadonlyMap<LearnerProgress, number> | undefined;
 }
 

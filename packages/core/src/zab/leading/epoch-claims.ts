@@ -11,8 +11,8 @@
 import { epochMax } from '@corral/protocol';
 
 /**
- * Bounds on the epoch step per discovery, which doubles each time. A forged claim gains little, and a member that is
- * thousands of epochs ahead still joins after a few discoveries.
+ * Bounds on how far one discovery raises the epoch toward a member's claimed acceptedEpoch. The step doubles each time,
+ * so a forged claim gains little, and a member thousands of epochs ahead joins after a few discoveries.
  */
 const stepMin = 64;
 const stepMax = 1024;

@@ -150,7 +150,7 @@ export class Synchronizer {
     if (make === 'corral') writePacket(out, packetTypes.roster, zxidNone, encodeText(this.#parts.roster.text));
   }
 
-  /** Sends the active configuration before a SNAP: until established, the snapshot may hold an uncommitted one. */
+  /** Sends the active configuration before a SNAP: a new leader's snapshot may hold only an uncommitted one. */
   #sendActiveConfig({ make, out }: LearnerProgress): void {
     const { committed, lastSeen } = this.#known.quorums;
     if (make !== 'corral' || this.isEstablished || lastSeen === undefined || committed.version === 0) return;

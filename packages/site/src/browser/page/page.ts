@@ -23,7 +23,7 @@ export function element<Tag extends keyof HTMLElementTagNameMap>(
 /** Values that the scripts in `assets` have exported, by name. */
 const loaded = ((globalThis as { corralSite?: Record<string, unknown> }).corralSite ??= {});
 
-/** Loads the value of a script in `assets`. Rejects with a message for the reader. */
+/** Loads a script from `assets` and returns the value that it exports. Rejects with a message for the site's user. */
 export async function load<T>(name: string): Promise<T> {
   if (!Object.hasOwn(loaded, name)) {
     const file = `assets/${name}.js`;
