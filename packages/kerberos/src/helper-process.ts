@@ -1,0 +1,100 @@
+// Starts and calls the helper process. A call to the KDC cannot be cancelled: in this process, it would occupy a thread
+// that log writes need, and delay the exit. A crash of the native library also ends only the helper.
+
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { isSea } from 'node:sea';
+import { fileURLToPath } from 'node:url';
+import type { Calls, Reply, Request } from './messages.ts';
+
+interface HelperOptions {
+  /** Path of krb5.conf. */
+  readonly configFile?: string | undefined;
+  /** A writable directory for the replay cache. KRB5RCACHEDIR takes precedence. */
+  readonly stateDir?: string | undefined;
+}
+
+/** The call has no result, so it says nothing about the credentials. */
+export class HelperExited extends Error {}
+
+const restartBackoffMs = 1000;
+
+export class KerberosHelper {
+  readonly #options: HelperOptions;
+  readonly #pending = new Map<number, { resolve(result: unknown): void; reject(error: Error): void }>();
+  #child: ChildProcess | undefined;
+  #exit: { readonly error: HelperExited; readonly restartAt: number } | undefined;
+  #lastId = 0;
+  #exits = 0;
+
+  /** The process starts with the first call. It never keeps its parent alive unless `call` is pending. */
+  constructor(options: HelperOptions = {}) {
+    this.#options = options;
+  }
+
+  /** How often the process has ended. Unfinished exchanges end with it. */
+  get exits(): number {
+    return this.#exits;
+  }
+
+  call<N extends keyof Calls>(name: N, ...args: Parameters<Calls[N]>): Promise<Awaited<ReturnType<Calls[N]>>> {
+    return new Promise((resolve, reject) => {
+      if (this.#exit !== undefined && performance.now() < this.#exit.restartAt) return reject(this.#exit.error);
+      const child = (this.#child ??= this.#spawn());
+      const id = ++this.#lastId;
+      this.#pending.set(id, { resolve, reject });
+      child.ref();
+      if (child.connected) child.send({ id, name, args } satisfies Request);
+    });
+  }
+
+  /** Ends the process for good. Pending calls reject. */
+  close(): void {
+    this.#end('was stopped', Infinity);
+  }
+
+  #spawn(): ChildProcess {
+    const { configFile = process.env['KRB5_CONFIG'], stateDir } = this.#options;
+    const program = isSea() ? '--kerberos-helper' : fileURLToPath(new URL('../dist/helper/main.js', import.meta.url));
+    const child = spawn(process.execPath, [program], {
+      env: {
+        KRB5RCACHEDIR: stateDir,
+        ...process.env,
+        KRB5_CONFIG: configFile,
+        // Each service whose ticket is being requested occupies one thread.
+        UV_THREADPOOL_SIZE: '32',
+        // Replaces the parent's options, which could preload application code.
+        NODE_OPTIONS: '--max-semi-space-size=1',
+        ELECTRON_RUN_AS_NODE: '1',
+      },
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      serialization: 'advanced',
+      detached: true,
+    });
+    const ended = (how: string): void => (this.#child === child ? this.#end(how, restartBackoffMs) : undefined);
+    child.on('message', (reply: Reply) => this.#received(reply));
+    child.on('error', ({ message }) => ended(`failed: ${message}`));
+    child.on('exit', (code, signal) => ended(`exited with ${signal ?? `code ${code}`}`));
+    child.channel?.unref();
+    return child;
+  }
+
+  #received({ id, result, error }: Reply): void {
+    const call = this.#pending.get(id);
+    this.#pending.delete(id);
+    if (this.#pending.size === 0) this.#child?.unref();
+    if (error === undefined) call?.resolve(result);
+    else call?.reject(new Error(error));
+  }
+
+  #end(how: string, backoffMs: number): void {
+    const error = new HelperExited(`the Kerberos helper process ${how}`);
+    this.#exit = { error, restartAt: performance.now() + backoffMs };
+    this.#exits++;
+    // Without a pid, the signal would go to our own process group.
+    if (this.#child?.pid !== undefined) this.#child.kill('SIGKILL');
+    this.#child = undefined;
+    for (const call of this.#pending.values()) call.reject(error);
+    this.#pending.clear();
+  }
+}

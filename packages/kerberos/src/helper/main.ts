@@ -1,0 +1,62 @@
+// The helper process: answers the calls of its parent, and ends with it.
+
+import { lookup, lookupService } from 'node:dns/promises';
+import type { Calls, Credentials, Reply, Request, Service, Step } from '../messages.ts';
+import { withAdvice } from './advice.ts';
+import { accept, initiate, next } from './exchanges.ts';
+import { checkKeytab } from './security-context.ts';
+import { forgetTickets } from './tickets.ts';
+
+const kdcTimeoutMs = 8000;
+
+/** The request continues after the timeout, so a later login finds the ticket of a slow KDC. */
+async function initiateInTime(credentials: Credentials, service: Service): Promise<Step> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`the KDC did not answer within ${kdcTimeoutMs} ms`)), kdcTimeoutMs);
+  });
+  try {
+    return await Promise.race([initiate(credentials, service), timeout]);
+  } catch (cause) {
+    const { principal, keytab, ticketCache } = credentials;
+    const source = keytab ?? ticketCache ?? 'the default ticket cache';
+    const login = `Kerberos login${principal === undefined ? '' : ` of ${principal}`} from ${source} to ${service.name}`;
+    throw new Error(`${login} failed: ${(cause as Error).message}`, { cause });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** The last known names, for a DNS outage. */
+const canonicalHosts = new Map<string, string>();
+
+async function canonicalHost(host: string): Promise<string> {
+  try {
+    const { address } = await lookup(host);
+    const { hostname } = await lookupService(address, 0);
+    // As in Java, a reverse name counts only if it resolves back to the address.
+    const isConfirmed = (await lookup(hostname, { all: true })).some((found) => found.address === address);
+    canonicalHosts.set(host, isConfirmed ? hostname : host);
+    return canonicalHosts.get(host)!;
+  } catch {
+    return canonicalHosts.get(host) ?? host;
+  }
+}
+
+const calls: Calls = { checkKeytab, accept, initiate: initiateInTime, next, forgetTickets, canonicalHost };
+
+async function answer({ id, name, args }: Request): Promise<Reply> {
+  try {
+    return { id, result: await (calls[name] as (...args: readonly unknown[]) => unknown)(...args) };
+  } catch (error) {
+    return { id, error: withAdvice((error as Error).message) };
+  }
+}
+
+// A normal exit would wait for pending calls to the KDC.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+// systemd signals all processes of a service, and a leader's handover may still need logins.
+process.on('SIGTERM', () => undefined);
+process.on('message', (request: Request) => {
+  void answer(request).then((reply) => process.send?.(reply, () => undefined));
+});
