@@ -62,6 +62,14 @@ export const sessionEnd = z
   .meta({ id: 'SessionEnd' });
 export type SessionEnd = z.output<typeof sessionEnd>;
 
+const lostNode = z.object({
+  path: z.string(),
+  wasFirst: z
+    .boolean()
+    .nullable()
+    .describe('True if it had no older sibling, like the holder of a lock. Null if unknown, or if not sequential'),
+});
+
 export const sessionSummary = z
   .object({
     id: sessionId,
@@ -77,9 +85,13 @@ export const sessionSummary = z
       .describe('The client address of the last connection to this server; null if the client never connected to it'),
     identities: z.array(z.string()),
     ephemerals: count.describe('The number of ephemeral nodes of the session: now, or when it ended'),
+    lost: z
+      .array(lostNode)
+      .optional()
+      .describe('Up to eight visible ephemeral nodes that the session lost when it expired or an operator ended it'),
     watches: count
       .nullable()
-      .describe('The number of watches of the session. Like `inFlight` and `latencyMs`, null unless `connected`'),
+      .describe('`watches`, `inFlight` and `latencyMs` are known only to the server of the client'),
     inFlight: count.nullable(),
     latencyMs: z.object({ avg: ms, max: ms }).nullable(),
   })

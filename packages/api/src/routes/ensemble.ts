@@ -44,6 +44,26 @@ const ensemble = z
   .meta({ id: 'Ensemble' });
 export type Ensemble = z.output<typeof ensemble>;
 
+const ensembleEvent = z
+  .object({
+    time: time.describe('When this server noticed the event'),
+    kind: z
+      .enum(['started', 'leaderLost', 'leaderFound', 'memberDown', 'memberUp', 'added', 'removed', 'changed'])
+      .describe('`added`, `removed` and `changed` are the effects of a reconfiguration on one member'),
+    server: serverId.nullable().describe('The member concerned; null for a standalone server'),
+    epoch: count.optional().describe('With `leaderFound`: the epoch of the leader'),
+    previous: serverId.optional().describe('With `leaderFound`: the last leader that this server knew before'),
+  })
+  .meta({ id: 'EnsembleEvent' });
+
+const health = z.object({
+  state: z
+    .enum(['healthy', 'degraded', 'down'])
+    .describe('`degraded`: a member does not serve, but a quorum does. `down`: this server sees no quorum'),
+  ensemble,
+  events: z.array(ensembleEvent).describe('The last 100 events since this server started, newest first'),
+});
+
 const alert = z.object({
   check: z.enum(['members', 'agreement', 'versions', 'latency', 'clock', 'writes', 'security', 'crowds', 'access']),
   level: z.enum(['ok', 'warning', 'problem']),
@@ -88,6 +108,7 @@ const overview = z.object({
   dataBytes: count,
   sessions: count,
   watches: count,
+  apiWatches: count.describe('The part of `watches` that the HTTP API and the console have set'),
 });
 
 const percentile = z.array(z.number().nullable());
@@ -149,6 +170,15 @@ export const ensembleRoutes = {
     description: 'This server asks the other members with the four-letter word `srvr`, at most once a second.',
     needs: 'read',
     response: ensemble,
+  },
+  'GET /health': {
+    id: 'getHealth',
+    summary: 'The health of the ensemble, and a timeline of elections and member changes',
+    description:
+      'The status code is 200 in every state. The leader always records `memberDown` and `memberUp`; ' +
+      'another member does so only while this route is polled at least every 15 s.',
+    needs: 'read',
+    response: health,
   },
   'GET /metrics': {
     id: 'getMetrics',

@@ -1,4 +1,4 @@
-// Routes for live and ended sessions. Only the diagnosis of a single session queries the other members.
+// Routes for live and ended sessions.
 
 import { z } from 'zod';
 import { sessionEnd, sessionSummary, sessionView, viewpoint } from '../autopsy.ts';
@@ -44,7 +44,16 @@ export const sessionRoutes = {
         .min(1)
         .max(256)
         .optional()
-        .describe('A text that occurs in the id, the address, an identity or the kind of end, such as `expired`'),
+        .describe('A text that occurs in the id, the address, an identity, a lost node or the kind of end'),
+      ids: z
+        .string()
+        .regex(/^0x[0-9a-f]{1,16}(,0x[0-9a-f]{1,16}){0,499}$/, 'expected up to 500 session ids, separated by commas')
+        .optional()
+        .describe('Only these sessions, separated by commas'),
+      scope: z
+        .enum(['server', 'ensemble'])
+        .optional()
+        .describe('`ensemble` also asks the members in `console.members` about their clients. Default: `server`'),
       cursor: cursor.regex(/^\d{1,15}$/, 'expected `next` of the previous page').optional(),
       limit: limit(100, 500),
     }),
@@ -53,6 +62,7 @@ export const sessionRoutes = {
       sessions: z.array(sessionSummary),
       total: count.describe('The number of sessions in this state that pass the filter'),
       next,
+      unheard: z.array(unheard).optional().describe('With `scope=ensemble`: the members that did not respond'),
     }),
   },
   'GET /sessions/{id}': {

@@ -50,14 +50,17 @@ export const treeRoutes = {
         .min(1)
         .optional()
         .describe(
-          'Start at this name, or at the next one; instead of `cursor` or `offset`, and only in the order `name`',
+          'Start at this name, or at the next one; instead of `cursor` or `offset`, and not in the order `created`',
         ),
       limit: limit(100, 1000),
       filter: pattern.optional().describe('Only names that contain this text'),
       order: z
-        .enum(['name', 'created'])
+        .enum(['name', 'created', 'natural'])
         .default('name')
-        .describe('`created` is the order of creation, as used by locks and queues'),
+        .describe(
+          '`created` is the order of creation, as used by locks and queues. `natural` compares the numbers in names ' +
+            'by value, and puts sequential nodes last, by sequence number',
+        ),
       include: z
         .enum(['name', 'stat', 'data'])
         .default('name')

@@ -14,14 +14,19 @@ export interface Transport {
   readonly token: { reveal(): string } | undefined;
 }
 
-/** Size limit of a member's response: generous, yet small enough to parse without stalling the event loop. */
+/** Default size limit of a member's response: generous, yet small enough to parse without stalling the event loop. */
 const responseBytesMax = 64 * 1024;
 
 /**
  * Sends a GET and parses the response; undefined if it is not JSON. Follows no redirect. The token is sent only over
  * verified TLS, because any process could be listening on a plaintext port.
  */
-export async function getJson(url: URL, transport: Transport, signal: AbortSignal): Promise<unknown> {
+export async function getJson(
+  url: URL,
+  transport: Transport,
+  signal: AbortSignal,
+  bytesMax = responseBytesMax,
+): Promise<unknown> {
   const isSecure = url.protocol === 'https:';
   const startTls = isSecure ? transport.startTls : undefined;
   if (isSecure && startTls === undefined)
@@ -32,25 +37,26 @@ export async function getJson(url: URL, transport: Transport, signal: AbortSigna
     await once(raw, 'connect');
     const socket = startTls === undefined ? raw : await startTls(raw);
     const headers = { host: url.host, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
-    const request = get({ createConnection: () => socket, path: url.pathname, headers });
+    const request = get({ createConnection: () => socket, path: url.pathname + url.search, headers });
     // An error after the response headers is reported by the body stream.
     request.on('error', () => undefined);
     const [response] = (await once(request, 'response')) as [IncomingMessage];
-    return await bodyOf(response);
+    return await bodyOf(response, bytesMax);
   } finally {
     raw.destroy();
   }
 }
 
-async function bodyOf(response: IncomingMessage): Promise<unknown> {
+async function bodyOf(response: IncomingMessage, bytesMax: number): Promise<unknown> {
   const { statusCode = 0 } = response;
   if (statusCode === 401 || statusCode === 403)
     throw new Error('the member refuses this server; all members need HTTPS and the same console.token');
+  if (statusCode === 400) throw new Error('the member responded with status 400; does it run an older release?');
   if (statusCode !== 200) throw new Error(`the member responded with status ${statusCode}; is its console on?`);
   let body = Buffer.alloc(0);
   for await (const chunk of response as AsyncIterable<Buffer>) {
     body = Buffer.concat([body, chunk]);
-    if (body.length > responseBytesMax) throw new Error(`the member's response exceeds ${responseBytesMax} bytes`);
+    if (body.length > bytesMax) throw new Error(`the member's response exceeds ${bytesMax} bytes`);
   }
   try {
     return JSON.parse(body.toString());

@@ -131,6 +131,15 @@ const isQuorumSeen = (members: readonly MemberStatus[]): boolean =>
   members.some(({ role }) => role === 'leader') ||
   (members.some(({ role }) => role === 'follower') && members.some(({ state }) => state === 'not asked'));
 
+/** The state of the ensemble in one word. A member that could not be asked does not count as failed. */
+export function healthOf({ members }: ClusterStatus): 'healthy' | 'degraded' | 'down' {
+  if (!isQuorumSeen(members) && members.every(({ role }) => role !== 'standalone')) return 'down';
+  const hasFailed = ({ state, role }: MemberStatus): boolean =>
+    state === 'unreachable' || state === 'not serving' || role === 'read-only';
+  const hasRivals = members.filter(({ role }) => role === 'leader').length > 1;
+  return hasRivals || members.some(hasFailed) ? 'degraded' : 'healthy';
+}
+
 function quorumStatus(members: readonly MemberStatus[], config: EnsembleConfig): ClusterStatus['quorum'] {
   const up = members.flatMap(({ id, type, role }) =>
     id !== null && type === 'participant' && role !== null && takesPart.has(role) ? [id] : [],

@@ -37,6 +37,26 @@ describe('an ensemble', () => {
     expect(verdictOf(views(client.session, other.sid)).reason).toBe('partial');
   });
 
+  it('names the nodes that an expired session lost, and finds it by them, as far as the caller may see them', () => {
+    const { cluster, one, other, reports } = recordedCluster();
+    const [client, rival] = [one.connect({ timeoutMs }), one.connect({ timeoutMs: 5 * timeoutMs })];
+    for (const path of ['/held', '/wanted']) client.create(path);
+    for (const path of ['/plain', '/secret']) client.create(path, { flags: 1 });
+    for (const who of [client, rival]) who.create('/held/lock-', { flags: 3 });
+    for (const who of [rival, client]) who.create('/wanted/lock-', { flags: 3 });
+    cluster.pass(2 * timeoutMs);
+    const [report, access] = [reports.get(other.sid)!, { seesName: (path: string) => path !== '/secret' }];
+    expect(report.view(client.session, access).session!.lost).toEqual([
+      { path: '/held/lock-0000000000', wasFirst: true },
+      { path: '/wanted/lock-0000000001', wasFirst: false },
+      { path: '/plain', wasFirst: null },
+    ]);
+    expect(report.view(client.session).session).not.toHaveProperty('lost');
+    const found = (filter: string) =>
+      report.list({ state: 'ended', filter, limit: 9 }, { isDue: () => false }, access).next().value;
+    expect(['HELD', 'secret'].map(found)).toMatchObject([{ total: 1 }, { total: 0 }]);
+  });
+
   it('follows a client that moves, and does not blame the connection that it left', () => {
     const { cluster, leader, one, other, views } = recordedCluster();
     const first = one.connect({ timeoutMs });

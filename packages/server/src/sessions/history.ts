@@ -5,6 +5,8 @@ import type { SessionEnd } from '@corral/api';
 import type { Closer, Engine, Moment, SessionProbe } from '@corral/core';
 import { epochOf, formatZxid } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
+import { lostNodes } from './lost-nodes.ts';
+import type { LostNode } from './lost-nodes.ts';
 import { Outages } from './outages.ts';
 import type { OutageRecord } from './outages.ts';
 import { SerialList } from './serial-list.ts';
@@ -29,8 +31,9 @@ export interface SessionRecord {
   /** Details of a pending expiry: set from when this server proposes to expire the session until the session ends. */
   expiry: Pick<SessionEnd, 'at' | 'silenceMs' | 'lastServer'> | undefined;
   end: SessionEnd | undefined;
-  /** `ephemerals` and `outages` are set only when the session ends. */
+  /** `ephemerals`, `lost` and `outages` are set only when the session ends. */
   ephemerals: number;
+  lost: readonly LostNode[];
   outages: readonly OutageRecord[];
   returnedAt: number | undefined;
 }
@@ -198,6 +201,7 @@ export class SessionHistory implements SessionProbe {
         expiry: undefined,
         end: undefined,
         ephemerals: 0,
+        lost: none,
         outages: none,
         returnedAt: undefined,
       };
@@ -212,7 +216,9 @@ export class SessionHistory implements SessionProbe {
     const { now, wall } = this.parts.moment();
     record.end = { how, at: wall, zxid: null, decidedBy: null, silenceMs: null, lastServer: null, ...facts };
     record.expiry = undefined;
-    record.ephemerals = this.parts.engine().inspect().tree.ephemeralsOf(record.id).size;
+    const { tree } = this.parts.engine().inspect();
+    record.ephemerals = tree.ephemeralsOf(record.id).size;
+    if (how !== 'closed' && record.ephemerals > 0) record.lost = lostNodes(tree, record.id);
     // Save the server's stalls and elections with the ended session, before newer ones evict them from the list.
     const endedAt = how === 'unseen' ? (record.visits.at(-1)?.lastHeardAt ?? now) : now - (wall - record.end.at);
     const startedAt = now - (wall - (record.startedAt ?? 0));

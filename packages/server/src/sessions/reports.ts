@@ -26,6 +26,11 @@ export const endRefusals = {
 export const sessionIdOf = (text: string): SessionId | undefined =>
   /^0x[0-9a-f]{1,16}$/i.test(text) ? (BigInt.asIntN(64, BigInt(text)) as SessionId) : undefined;
 
+/** Tells whether the caller may see a path that existed until the zxid `at`. Without it, reports contain no path. */
+interface PathAccess {
+  seesName(path: string, at: number): boolean;
+}
+
 export class SessionReports {
   readonly #history: SessionHistory;
   readonly #step: (input: InputBody) => void;
@@ -37,8 +42,9 @@ export class SessionReports {
 
   /** Lists one page of sessions. With a filter it scans all records, yielding to the event loop in between. */
   *list(
-    { state, filter, cursor, limit }: RouteRequest<'GET /sessions'>['query'],
+    { state, filter, ids, cursor, limit }: RouteRequest<'GET /sessions'>['query'],
     pace: Pick<Pace, 'isDue'>,
+    access?: PathAccess,
   ): Steps<RouteOutput<'GET /sessions'>> {
     const records = state === 'ended' ? this.#history.ended : this.#history.live;
     const before = Number(cursor ?? Infinity);
@@ -46,15 +52,18 @@ export class SessionReports {
     // Capture each session's serial and summary together: the serial changes if the session ends while the scan yields.
     const found: { readonly serial: number; readonly summary: SessionSummary }[] = [];
     const take = (record: SessionRecord): void =>
-      void found.push({ serial: record.serial, summary: this.#summary(record) });
-    if (filter === undefined && state !== 'connected') records.before(before, limit + 1).forEach(take);
+      void found.push({ serial: record.serial, summary: this.#summary(record, access) });
+    const wanted = ids === undefined ? undefined : new Set(ids.split(',').map(sessionIdOf));
+    if (filter === undefined && wanted === undefined && state !== 'connected')
+      records.before(before, limit + 1).forEach(take);
     else {
       const text = filter?.toLowerCase();
       total = 0;
       for (let slice = records.before(Infinity, scannedAtOnce); slice.length > 0;) {
         for (const record of slice) {
           if (state === 'connected' && record.visits.at(-1)?.connection === undefined) continue;
-          if (text !== undefined && !matches(record, text)) continue;
+          if (wanted?.has(record.id) === false) continue;
+          if (text !== undefined && !matches(record, text) && !hasLost(record, text, access)) continue;
           total++;
           if (record.serial < before && found.length <= limit) take(record);
         }
@@ -72,7 +81,7 @@ export class SessionReports {
     };
   }
 
-  view(id: SessionId): SessionView {
+  view(id: SessionId, access?: PathAccess): SessionView {
     const { parts, outages } = this.#history;
     const { now, wall } = parts.moment();
     const wallOf = (time: number): number => Math.round(wall - now + time);
@@ -82,7 +91,7 @@ export class SessionReports {
     return {
       ...this.#viewpoint(),
       tickMs: parts.engine().inspect().options.tickMs,
-      session: record === undefined ? null : this.#summary(record),
+      session: record === undefined ? null : this.#summary(record, access),
       visits: record?.visits.map((visit) => visit.report(now, wallOf)) ?? [],
       visitCount: record?.visitCount ?? 0,
       moves: record?.moves.map(({ at, to }) => ({ at: wallOf(at), to })) ?? [],
@@ -118,7 +127,8 @@ export class SessionReports {
     };
   }
 
-  #summary({ id, timeoutMs, isLocal, startedAt, end, visits, ephemerals }: SessionRecord): SessionSummary {
+  #summary(record: SessionRecord, access?: PathAccess): SessionSummary {
+    const { id, timeoutMs, isLocal, startedAt, end, visits, ephemerals, lost } = record;
     const { parts } = this.#history;
     const engine = parts.engine();
     const { tree, watches, sessions } = engine.inspect();
@@ -137,6 +147,7 @@ export class SessionReports {
       address: visit?.address ?? null,
       identities: visit?.identities ?? [],
       ephemerals: end === undefined ? tree.ephemeralsOf(id).size : ephemerals,
+      ...(access && lost.length > 0 && { lost: lost.filter(({ path }) => access.seesName(path, Number(end?.zxid))) }),
       watches: connection === undefined ? null : watches.countOf(connection.id),
       inFlight: connection?.waiting.length ?? null,
       latencyMs:
@@ -146,6 +157,10 @@ export class SessionReports {
     };
   }
 }
+
+/** True if the session lost a visible node whose path contains `text`, which must be in lower case. */
+const hasLost = ({ lost, end }: SessionRecord, text: string, access: PathAccess | undefined): boolean =>
+  lost.some(({ path }) => path.toLowerCase().includes(text) && access?.seesName(path, Number(end?.zxid)));
 
 /** Matches a session against a search filter. `text` must be in lower case. */
 function matches({ id, visits, end }: SessionRecord, text: string): boolean {

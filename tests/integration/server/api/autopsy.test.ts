@@ -37,6 +37,13 @@ it('a follower reports the move and the expiry, which it fetches from the leader
   const first = await follower.wire();
   first.socket.destroy();
   const { sessionId } = await WireClient.open(leader.port, first);
+  const admin = follower.http.with({ authorization: `Bearer ${token}` }, anonymous);
+  const query = { scope: 'ensemble', ids: formatSessionId(sessionId) } as const;
+  const listed = await until(async () => {
+    const page = await admin.call('GET /sessions', { query });
+    return page.unheard?.length === 1 && !page.sessions[0].connected && page;
+  });
+  expect(listed).toMatchObject({ sessions: [{ server: 2, watches: 0 }], unheard: [{ server: 3 }] });
   const { host } = leader.server;
   host.step({ kind: 'tick' });
   host.engine.pipeline.sessions.expireNow(sessionId as SessionId);

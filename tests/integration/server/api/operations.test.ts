@@ -246,6 +246,7 @@ describe('a member of an ensemble', () => {
     const servers = await http.call('GET /servers');
     expect(rolesOf(servers)).toEqual(['follower', 'follower', 'leader', 'observer']);
     expect(servers.quorum).toEqual({ voters: 3, up: 3, size: 2, survives: 1 });
+    expect((await atLeader.call('GET /health')).state).toBe('healthy');
 
     await createAll(await WireClient.open(follower.port), ['/a']);
     const [{ zxid }] = (await http.call('GET /txns', { query: { path: '/a' } })).txns;
@@ -270,6 +271,9 @@ describe('a member of an ensemble', () => {
 
     await follower.stop();
     await until(async () => (await atLeader.call('GET /servers')).quorum?.survives === 0);
+    const { state, events } = await atLeader.call('GET /health');
+    expect(state).toBe('degraded');
+    expect(events.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['leaderFound', 'removed', 'memberDown']));
     const { alerts } = await atLeader.call('GET /overview');
     expect(alerts).toContainEqual(
       expect.objectContaining({ level: 'problem', kind: 'absent', text: expect.stringContaining('unreachable') }),

@@ -134,6 +134,14 @@ describe('the children of a node', () => {
     expect([stat?.dataLength, content]).toMatchObject([1200, { data: '界'.repeat(341), truncated: true }]);
   });
 
+  it('come in natural order if asked, by cursor and by name', async () => {
+    const names = ['2', '10', 'z-0000000001', 'a-0000000002'];
+    for (const path of ['/natural', ...names.toSorted().map((name) => `/natural/${name}`)]) await wire.create(path, '');
+    const query = { path: '/natural', order: 'natural', limit: 1 } as const;
+    expect(await listAll(query)).toEqual(names);
+    expect((await http.call('GET /tree', { query: { ...query, from: names[3] } })).offset).toBe(3);
+  });
+
   it('fill shorter pages when their names are huge, and the cursor still fits in a URL', async () => {
     const huge = ['a', 'b', 'c', 'd', 'e'].map((end) => 'x'.repeat(200_000) + end);
     for (const path of ['/huge', ...below('/huge', huge)]) await wire.create(path, '');

@@ -12,6 +12,7 @@ import type { ApiParts, Call, Handlers } from './context/call.ts';
 import { handlersOf } from './handlers/index.ts';
 import { MetricsHistory, readingOf } from '../../metrics/history.ts';
 import { maskOf } from './common/patterns.ts';
+import { Timeline } from '../../status/timeline.ts';
 import { Scans } from '../../util/scans.ts';
 import { SessionPool } from './session/pool.ts';
 import { sendJson, sendProblem } from './web/response.ts';
@@ -32,6 +33,7 @@ export class Api {
   readonly #handlers: Handlers;
   readonly #isMasked: Call['isMasked'];
   readonly #history: MetricsHistory;
+  readonly #timeline: Timeline;
   readonly #sampling: NodeJS.Timeout;
 
   constructor(parts: ApiParts) {
@@ -41,7 +43,11 @@ export class Api {
     this.#handlers = handlersOf(this.#callers);
     this.#isMasked = maskOf(parts.facts.config.consoleMask);
     this.#history = new MetricsHistory(parts.facts.metrics, () => readingOf(parts.host), performance.now());
-    this.#sampling = setInterval(() => this.#history.sample(performance.now(), Date.now()), 1000).unref();
+    this.#timeline = new Timeline(parts.facts.ensemble(), Date.now());
+    this.#sampling = setInterval(() => {
+      this.#history.sample(performance.now(), Date.now());
+      this.#timeline.sample(parts.facts.ensemble(), Date.now());
+    }, 1000).unref();
   }
 
   /** The options that mount the API and the console on the admin server. */
@@ -139,6 +145,7 @@ export class Api {
       },
       scans: this.#scans,
       history: this.#history,
+      timeline: this.#timeline,
       isMasked: this.#isMasked,
       signal: ended.signal,
       describe,

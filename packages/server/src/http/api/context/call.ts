@@ -5,6 +5,7 @@ import type { RouteName, RouteOutput, RouteRequest, Routes } from '@corral/api';
 import type { AuditEvent } from '@corral/core';
 import type { FastifyReply } from 'fastify';
 import type { ServerStatus } from '../../../status/server-status.ts';
+import type { Timeline } from '../../../status/timeline.ts';
 import type { EngineHost } from '../../../host/host.ts';
 import type { ClientListener } from '../../../net/client-listener.ts';
 import type { RecentEvent } from '../../../security/audit-log.ts';
@@ -34,6 +35,7 @@ export interface Call extends ApiParts {
   /** Runs work in time slices. Use it for anything that may take longer than a millisecond. */
   readonly scans: Scans;
   readonly history: MetricsHistory;
+  readonly timeline: Timeline;
   /** True if `console.mask` matches the path; the node's data must then be withheld. */
   readonly isMasked: (path: string) => boolean;
   /** Aborted when the response is complete or the caller disconnects. */

@@ -12,9 +12,11 @@ import {
   withSilentJoiners,
 } from '../../../cluster/index.ts';
 import type { ClusterStatus, Preview } from '../../../cluster/index.ts';
+import { healthOf } from '../../../cluster/members.ts';
 import type { Call, Handlers } from '../context/call.ts';
 import { Survey, askMsMax, ensembleJson } from '../operations/survey.ts';
 import { treeFacts } from '../operations/tree-checks.ts';
+import { LocalConnection } from '../session/local-connection.ts';
 import { TreeReader } from '../tree/reader.ts';
 
 export function ensembleHandlers() {
@@ -22,6 +24,13 @@ export function ensembleHandlers() {
   return {
     'GET /overview': async (_, call) => overview(await survey.status(call), call),
     'GET /servers': async (_, call) => ensembleJson(await survey.status(call), call),
+    'GET /health': async (_, call) => {
+      const { timeline, facts } = call;
+      const status = await survey.status(call);
+      timeline.sample(facts.ensemble(), Date.now());
+      timeline.surveyed(status.members, Date.now());
+      return { state: healthOf(status), ensemble: ensembleJson(status, call), events: [...timeline.events] };
+    },
     'GET /metrics': ({ query }, { history }) => history.samples(query.range),
     'POST /reconfig/preview': async ({ body }, call) => {
       let planned = plan(body, call);
@@ -36,7 +45,7 @@ export function ensembleHandlers() {
 async function overview(status: ClusterStatus, call: Call): Promise<RouteOutput<'GET /overview'>> {
   const { facts, host, scans, signal, history } = call;
   const ensemble = ensembleJson(status, call);
-  const { tree, sessions, locals, watches, passwords } = host.engine.inspect();
+  const { tree, sessions, locals, watches, passwords, connections } = host.engine.inspect();
   const own = {
     certificate_days_left: facts.security.daysLeft(),
     session_passwords_keyed: Number(passwords.areKeyed),
@@ -49,6 +58,9 @@ async function overview(status: ClusterStatus, call: Call): Promise<RouteOutput<
     clockAheadMs: null,
     metrics: new Map([[ensemble.members.find(({ isSelf }) => isSelf)?.address ?? 'this server', own]]),
   });
+  let apiWatches = 0;
+  for (const { id, link } of connections.values())
+    if (link instanceof LocalConnection) apiWatches += watches.countOf(id);
   return {
     ensemble,
     alerts: found.flatMap(([check, findings]) => findings.map((finding) => ({ check, ...finding }))),
@@ -58,6 +70,7 @@ async function overview(status: ClusterStatus, call: Call): Promise<RouteOutput<
     dataBytes: tree.dataBytes,
     sessions: sessions.size + locals.size,
     watches: watches.count,
+    apiWatches,
   };
 }
 

@@ -3,13 +3,20 @@
 import { ProblemError } from '@corral/api';
 import { endRefusals, sessionIdOf } from '../../../sessions/reports.ts';
 import type { Handlers } from '../context/call.ts';
-import { autopsyOf } from '../operations/autopsy.ts';
+import { autopsyOf, withOtherMembers } from '../operations/autopsy.ts';
+import { Visibility } from '../operations/visibility.ts';
 
 const problems = { unknown: 'NotFound', noLeader: 'Unavailable', undecided: 'OperationTimeout' } as const;
 
 export const sessionHandlers = {
-  'GET /sessions': ({ query }, { facts, scans, signal }) =>
-    scans.run((pace) => facts.sessions.list(query, pace), signal),
+  async 'GET /sessions'({ query }, call) {
+    const { facts, scans, signal, host, caller } = call;
+    const page = await scans.run(
+      (pace) => facts.sessions.list(query, pace, new Visibility(host, caller.identities)),
+      signal,
+    );
+    return query.scope === 'ensemble' ? withOtherMembers(page, query.state === 'ended', call) : page;
+  },
 
   async 'GET /sessions/{id}'({ params }, call) {
     const autopsy = await autopsyOf(params.id, call);

@@ -1,60 +1,45 @@
-// Collects all members' views of one session, like `corral session why`. It queries only the addresses in
-// `console.members`, and never forwards the caller's credentials.
+// Combines what all members know about sessions: only the server of a client knows its connection.
 
-import { apiBase, endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
-import type { Autopsy, SessionView } from '@corral/api';
-import { hostNameOf } from '../../common/known-hosts.ts';
-import { reasonOf } from '../../../admin-client/index.ts';
-import { getJson } from '../../../admin-client/member-api.ts';
-import type { Transport } from '../../../admin-client/member-api.ts';
-import { memberUrlOf } from '../../../config/settings-console.ts';
-import { dialHost } from '../../../net/dial-host.ts';
-import { dialTls } from '../../../net/tls.ts';
+import { endOf, onOwnClock, routes, sessionView, verdictOf } from '@corral/api';
+import type { Autopsy, RouteOutput, SessionSummary, SessionView } from '@corral/api';
 import { sessionIdOf } from '../../../sessions/reports.ts';
 import type { Call } from '../context/call.ts';
+import { askOthers } from './other-members.ts';
+import { Visibility } from './visibility.ts';
 
-type Facts = Call['facts'];
-type Unheard = Autopsy['unheard'][number];
+type SessionPage = RouteOutput<'GET /sessions'>;
 
-/** Timeout for querying one member. It is short, so that a stalled member does not block the console. */
-const timeoutMs = 3000;
+const pageBytesMax = 1 << 20;
 
 /** Explains a session's fate from all members' records. Never rejects: failed members are listed in `unheard`. */
 export async function autopsyOf(id: string, call: Call): Promise<Autopsy> {
-  const { facts } = call;
-  const own = facts.sessions.view(sessionIdOf(id)!);
-  const others = [...(facts.ensemble()?.config.members.keys() ?? [])].filter((server) => server !== own.server);
-  const answers = await Promise.all(others.map((server) => fetchView(server, id, call)));
-  const all = [own, ...answers].sort((a, b) => a.server - b.server);
-  const views = all.filter((one) => 'session' in one);
-  return { verdict: verdictOf(views), end: endOf(views) ?? null, views, unheard: all.filter((one) => 'reason' in one) };
-}
-
-async function fetchView(server: number, id: string, { facts, caller }: Call): Promise<SessionView | Unheard> {
-  const url = memberUrlOf(facts.config.consoleMembers, server);
-  if (url === undefined) return { server, url: null, reason: 'console.members does not name its address' };
-  // Use console.token only for administrators: being local to this server must not grant access to other members.
-  if (url.startsWith('https:') && facts.config.consoleToken !== undefined && !caller.isAdministrator())
-    return { server, url, reason: 'this server queries other members only for an administrator; log in as one' };
-  const signal = AbortSignal.timeout(timeoutMs);
-  try {
-    const askedAt = Date.now();
-    const viewUrl = new URL(`${url}${apiBase}/sessions/${id}/view`);
-    const { data: view } = sessionView.safeParse(await getJson(viewUrl, transportTo(viewUrl, facts), signal));
+  const own = call.facts.sessions.view(sessionIdOf(id)!, new Visibility(call.host, call.caller.identities));
+  const askedAt = Date.now();
+  const parse = (json: unknown): SessionView => {
+    const { data: view } = sessionView.safeParse(json);
     if (view === undefined) throw new Error('the response is not a valid session record');
-    if (view.server !== server)
-      throw new Error(`server ${view.server} answers at the address of this member; check console.members`);
     return onOwnClock(view, askedAt, Date.now());
-  } catch (error) {
-    return { server, url, reason: reasonOf(signal.aborted ? signal.reason : error, timeoutMs) };
-  }
+  };
+  const { answers, unheard } = await askOthers({ path: `/sessions/${id}/view`, parse }, call);
+  const views = [own, ...answers].sort((a, b) => a.server - b.server);
+  return { verdict: verdictOf(views), end: endOf(views) ?? null, views, unheard };
 }
 
-function transportTo(url: URL, { config, security: { adminTls } }: Facts): Transport {
-  const host = hostNameOf(url.host);
-  return {
-    dial: (port, signal) => dialHost({ host, port, signal }),
-    startTls: adminTls && ((raw) => dialTls(raw, adminTls, host)),
-    token: config.consoleToken,
-  };
+function parsePage(json: unknown): SessionPage {
+  const { data: page } = routes['GET /sessions'].response.safeParse(json);
+  if (page === undefined) throw new Error('the response is not a list of sessions');
+  return page;
+}
+
+/** Completes a page of this server's session list with the connections that the other members have or had. */
+export async function withOtherMembers(page: SessionPage, areEnded: boolean, call: Call): Promise<SessionPage> {
+  const ids = page.sessions.filter((one) => (areEnded ? one.address === null : !one.connected)).map(({ id }) => id);
+  if (ids.length === 0) return { ...page, unheard: [] };
+  const path = `/sessions?state=${areEnded ? 'ended' : 'connected'}&limit=${ids.length}&ids=${ids.join()}`;
+  const { answers, unheard } = await askOthers({ path, parse: parsePage, bytesMax: pageBytesMax }, call);
+  const found = new Map<string, Partial<SessionSummary>>();
+  for (const { server, sessions } of answers)
+    for (const { id, address, identities, watches, inFlight, latencyMs } of sessions)
+      if (address !== null) found.set(id, { server, address, identities, watches, inFlight, latencyMs });
+  return { ...page, sessions: page.sessions.map((one) => ({ ...one, ...found.get(one.id) })), unheard };
 }

@@ -6,6 +6,7 @@ import { baseName, formatZxid } from '@corral/protocol';
 import type { Pace, Steps } from '../../../util/scans.ts';
 import { contentJson, cursorOf, partsOfCursor } from '../common/values.ts';
 import type { Listing } from './listings.ts';
+import { compareNaturally, cursorNameMax } from './natural-order.ts';
 import type { TreeReader } from './reader.ts';
 
 type Query = RouteRequest<'GET /tree'>['query'];
@@ -13,8 +14,6 @@ type Query = RouteRequest<'GET /tree'>['query'];
 /** A page ends early when its names and data are longer than this. */
 export const pageCharactersMax = 256 << 10;
 const previewBytes = 1024;
-/** Maximum length of the child name in a paging cursor, which has to fit in a URL. */
-const cursorNameMax = 1000;
 
 export function* childrenPage(
   reader: TreeReader,
@@ -61,13 +60,17 @@ function childOf(reader: TreeReader, node: number, include: Query['include']): C
   return { ...child, content: { ...content, truncated: !content.masked && end < (data?.length ?? 0) } };
 }
 
+const follows = (name: string, other: string, order: Query['order']): boolean =>
+  order === 'natural' ? compareNaturally(name, other) > 0 : name > other;
+
 /** The position of the first child of the page. */
 function startOf({ cursor, offset, from, order }: Query, listing: Listing): number {
   if ([cursor, offset, from].filter((one) => one !== undefined).length > 1)
     throw new ProblemError('BadRequest', 'query.offset: give at most one of `cursor`, `offset` and `from`');
-  if (from !== undefined && order !== 'name')
-    throw new ProblemError('BadRequest', 'query.from: allowed only with order=name');
-  if (from !== undefined) return firstPosition(listing, (node) => baseName(listing.tree.path(node)) >= from);
+  if (from !== undefined && order === 'created')
+    throw new ProblemError('BadRequest', 'query.from: allowed only with order=name or order=natural');
+  if (from !== undefined)
+    return firstPosition(listing, (node) => !follows(from, baseName(listing.tree.path(node)), order));
   return cursor === undefined ? Math.min(offset ?? 0, listing.nodes.length) : positionAfter(cursor, listing, order);
 }
 
@@ -81,7 +84,7 @@ function positionAfter(cursor: string, listing: Listing, order: Query['order']):
   const isCut = start.length === cursorNameMax && listing.has(last) && nameOf(last).startsWith(start);
   const name = isCut && tree.czxid(last) === czxid ? nameOf(last) : start;
   const isAfter = (node: number): boolean =>
-    order === 'created' && tree.czxid(node) !== czxid ? tree.czxid(node) > czxid : nameOf(node) > name;
+    order === 'created' && tree.czxid(node) !== czxid ? tree.czxid(node) > czxid : follows(nameOf(node), name, order);
   return firstPosition(listing, isAfter);
 }
 

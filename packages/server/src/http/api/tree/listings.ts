@@ -3,6 +3,7 @@
 
 import { baseName } from '@corral/protocol';
 import type { Pace, Scans, Steps } from '../../../util/scans.ts';
+import { compareNaturally } from './natural-order.ts';
 import type { Tree } from './reader.ts';
 
 const listingLimits = {
@@ -15,7 +16,7 @@ const listingLimits = {
 } as const;
 
 export interface ListingOptions {
-  readonly order: 'name' | 'created';
+  readonly order: 'name' | 'created' | 'natural';
   readonly filter?: string | undefined;
 }
 
@@ -85,6 +86,7 @@ export class Listing {
 
   #compare(a: number, b: number): number {
     const { tree } = this;
+    if (this.#options.order === 'natural') return compareNaturally(baseName(tree.path(a)), baseName(tree.path(b)));
     const byAge = this.#options.order === 'created' ? tree.czxid(a) - tree.czxid(b) : 0;
     return byAge || tree.comparePaths(a, b, tree.pathLength(this.parent));
   }
@@ -107,7 +109,7 @@ export class Listing {
   *#merge(from: Int32Array, to: Int32Array, start: number, middle: number, end: number, pace: Pace): Steps<number> {
     let [left, right, filled] = [start, middle, start];
     while (left < middle || right < end) {
-      let units = 4;
+      let units = this.#options.order === 'natural' ? 40 : 4;
       if (left < middle && !this.has(from[left])) left++;
       else if (right < end && !this.has(from[right])) right++;
       else {

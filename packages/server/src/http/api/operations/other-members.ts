@@ -1,0 +1,71 @@
+// Queries the HTTP API of the other members. It uses only the addresses in `console.members`, and never forwards the
+// caller's credentials.
+
+import { apiBase } from '@corral/api';
+import type { Autopsy } from '@corral/api';
+import { hostNameOf } from '../../common/known-hosts.ts';
+import { reasonOf } from '../../../admin-client/index.ts';
+import { getJson } from '../../../admin-client/member-api.ts';
+import type { Transport } from '../../../admin-client/member-api.ts';
+import { memberUrlOf } from '../../../config/settings-console.ts';
+import { dialHost } from '../../../net/dial-host.ts';
+import { dialTls } from '../../../net/tls.ts';
+import type { Call } from '../context/call.ts';
+
+type Facts = Call['facts'];
+type Unheard = Autopsy['unheard'][number];
+
+/** Timeout for querying one member. It is short, so that a stalled member does not block the console. */
+const timeoutMs = 3000;
+
+interface Question<T> {
+  /** The path below /api/v1, with its query. */
+  readonly path: string;
+  readonly bytesMax?: number;
+  /** Validates a response, and throws if it is malformed. */
+  readonly parse: (json: unknown) => T;
+}
+
+/** Asks all other members in parallel. Never rejects: the members that failed are listed in `unheard`. */
+export async function askOthers<T extends { readonly server: number }>(
+  question: Question<T>,
+  call: Call,
+): Promise<{ answers: T[]; unheard: Unheard[] }> {
+  const ensemble = call.facts.ensemble();
+  const others = [...(ensemble?.config.members.keys() ?? [])].filter((server) => server !== ensemble?.sid);
+  const results = await Promise.all(others.sort((a, b) => a - b).map((server) => ask(server, question, call)));
+  return {
+    answers: results.flatMap((result) => ('answer' in result ? [result.answer] : [])),
+    unheard: results.filter((result) => 'reason' in result),
+  };
+}
+
+async function ask<T extends { readonly server: number }>(
+  server: number,
+  { path, bytesMax, parse }: Question<T>,
+  { facts, caller }: Call,
+): Promise<{ answer: T } | Unheard> {
+  const url = memberUrlOf(facts.config.consoleMembers, server);
+  if (url === undefined) return { server, url: null, reason: 'console.members does not name its address' };
+  // Use console.token only for administrators: being local to this server must not grant access to other members.
+  if (url.startsWith('https:') && facts.config.consoleToken !== undefined && !caller.isAdministrator())
+    return { server, url, reason: 'this server queries other members only for an administrator; log in as one' };
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    const target = new URL(`${url}${apiBase}${path}`);
+    const answer = parse(await getJson(target, transportTo(target, facts), signal, bytesMax));
+    if (answer.server !== server) throw new Error(`server ${answer.server} answers there; check console.members`);
+    return { answer };
+  } catch (error) {
+    return { server, url, reason: reasonOf(signal.aborted ? signal.reason : error, timeoutMs) };
+  }
+}
+
+function transportTo(url: URL, { config, security: { adminTls } }: Facts): Transport {
+  const host = hostNameOf(url.host);
+  return {
+    dial: (port, signal) => dialHost({ host, port, signal }),
+    startTls: adminTls && ((raw) => dialTls(raw, adminTls, host)),
+    token: config.consoleToken,
+  };
+}

@@ -1,0 +1,48 @@
+import { parseEnsembleConfig } from '@corral/protocol';
+import { expect, it } from 'vitest';
+import { Timeline } from './timeline.ts';
+
+const configOf = (ids: readonly number[], observer?: number) =>
+  parseEnsembleConfig(ids.map((id) => `server.${id}=h${id}:1:2${id === observer ? ':observer' : ''}`).join('\n'));
+
+/** The status of server 1. */
+const status = (leader: number | undefined, currentEpoch: number, synced: readonly number[] = []) => ({
+  sid: 1,
+  config: configOf([1, 2, 3]),
+  leader,
+  currentEpoch,
+  learners: synced.map((sid) => ({ sid, isSynced: true })),
+});
+
+const story = ({ events }: Timeline) => events.map(({ time, kind, server }) => `${time} ${kind} ${server}`).reverse();
+
+it('records each election once, also one that begins and ends between two samples', () => {
+  const timeline = new Timeline(status(undefined, 0), 0);
+  const samples = [status(3, 1), status(3, 1), status(3, 2), status(undefined, 2), status(undefined, 2), status(2, 3)];
+  for (const [at, sample] of samples.entries()) timeline.sample(sample, at + 1);
+  expect(story(timeline).join()).toBe('0 started 1,1 leaderFound 3,3 leaderFound 3,4 leaderLost 3,6 leaderFound 2');
+  expect(timeline.events[0]).toMatchObject({ epoch: 3, previous: 3 });
+});
+
+it('on the leader, follows the learners and the configuration', () => {
+  const timeline = new Timeline(status(1, 1, [2, 3]), 0);
+  timeline.sample(status(1, 1, [2]), 1);
+  timeline.surveyed([{ id: 3, state: 'serving' }], 2);
+  timeline.sample(status(1, 1, [2, 3]), 3);
+  timeline.sample({ ...status(1, 1, [2, 4]), config: configOf([1, 2, 4], 2) }, 4);
+  expect(story(timeline).slice(2).join()).toBe('1 memberDown 3,3 memberUp 3,4 changed 2,4 removed 3,4 added 4');
+});
+
+it('on a follower, records only those changes of other members that it can date', () => {
+  const timeline = new Timeline(status(3, 1), 0);
+  for (const [time, state] of (['serving', 'not serving', 'not asked', 'unreachable'] as const).entries())
+    timeline.surveyed([{ id: 2, state }], time);
+  timeline.surveyed([{ id: 2, state: 'serving' }], 3_600_000);
+  expect(story(timeline).slice(2)).toEqual(['3 memberDown 2']);
+});
+
+it('keeps the newest 100 events', () => {
+  const timeline = new Timeline(status(3, 0), 0);
+  for (let epoch = 1; epoch <= 150; epoch++) timeline.sample(status(3, epoch), epoch);
+  expect([timeline.events.length, timeline.events[0].epoch]).toEqual([100, 150]);
+});
