@@ -32,7 +32,7 @@ const packageRules = Object.entries(packages).map(([name, allowed]) => ({
 const layers = {
   'protocol/src': 'base checksums jute paths names sasl client quorum admin',
   'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
-  'core/src/pipeline': 'connection context requests writes clients',
+  'core/src/pipeline': 'keeper-format connection context requests writes keeper clients',
   'server/src': `checksums text.ts admin-client util logging config cluster security storage data-tools net threads host
     metrics tracing sessions status four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',

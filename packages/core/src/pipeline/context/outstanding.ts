@@ -74,6 +74,11 @@ export class Outstanding {
     return this.#changed.size;
   }
 
+  /** The paths that writes in flight create, change or delete. */
+  changedPaths(): Iterable<string> {
+    return this.#changed.keys();
+  }
+
   /** Stops sending tree digests with proposals until this server stops leading. */
   distrustDigest(): void {
     this.#digest = undefined;
