@@ -7,12 +7,13 @@ const packages = {
   core: ['protocol'],
   sim: ['core', 'protocol'],
   api: ['protocol'],
-  server: ['api', 'core', 'protocol'],
-  client: ['protocol'],
+  kerberos: [],
+  server: ['api', 'kerberos', 'core', 'protocol'],
+  client: ['kerberos', 'protocol'],
   recipes: ['client'],
   testing: ['server', 'sim', 'client', 'core', 'protocol'],
   shell: ['client', 'protocol'],
-  cli: ['shell', 'protocol', 'core', 'sim', 'api', 'server', 'client', 'recipes', 'testing'],
+  cli: ['shell', 'kerberos', 'protocol', 'core', 'sim', 'api', 'server', 'client', 'recipes', 'testing'],
   console: ['api', 'shell', 'client', 'sim', 'core', 'protocol'],
   site: ['testing', 'recipes', 'client', 'core', 'protocol'],
 };
@@ -143,6 +144,7 @@ module.exports = {
           '^packages/[^/]+/src/index\\.ts$',
           '^packages/client/src/core\\.ts$',
           '^packages/core/src/threads/index\\.ts$',
+          '^packages/(client/src/kerberos|kerberos/src/helper/main)\\.ts$',
           '^packages/shell/src/explanations\\.ts$',
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/security/authority\\.ts$',
@@ -194,7 +196,7 @@ module.exports = {
       },
       to: {
         path: '^(packages|bench|tools)/',
-        pathNot: '^packages/[^/]+/src/(index|core|node|opentelemetry|security/authority)\\.ts$',
+        pathNot: '^packages/[^/]+/src/(index|core|node|kerberos|opentelemetry|security/authority)\\.ts$',
       },
     },
     {

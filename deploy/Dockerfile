@@ -12,6 +12,7 @@ COPY packages/cli/package.json packages/cli/
 COPY packages/client/package.json packages/client/
 COPY packages/console/package.json packages/console/
 COPY packages/core/package.json packages/core/
+COPY packages/kerberos/package.json packages/kerberos/
 COPY packages/protocol/package.json packages/protocol/
 COPY packages/recipes/package.json packages/recipes/
 COPY packages/server/package.json packages/server/

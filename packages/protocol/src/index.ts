@@ -124,7 +124,9 @@ export type {
 } from './admin/responses.ts';
 export { authPacket, authStatus, isAuthPacket, parseAuthPacket } from './quorum/auth-packet.ts';
 export { digestAcceptor, digestInitiator, digestSecret, saslServices } from './sasl/digest-md5.ts';
-export type { DigestLogin, SaslAcceptor, SaslService } from './sasl/digest-md5.ts';
+export type { DigestLogin, SaslService } from './sasl/digest-md5.ts';
+export type { DeferredSaslStep, DeferredToken, SaslAcceptor } from './sasl/acceptor.ts';
+export { gssapiTokenBytesMax } from './sasl/acceptor.ts';
 export { sameSecret } from './base/same-secret.ts';
 export { tlsRefusalIn, tlsRefusals } from './client/tls-refusals.ts';
 export { emptyRoster, formatRoster, parseRoster, rosterBytesMax } from './quorum/roster.ts';

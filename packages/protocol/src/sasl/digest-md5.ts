@@ -3,6 +3,7 @@
 
 import { decodeText, encodeText } from '../jute/text.ts';
 import { sameSecret } from '../base/same-secret.ts';
+import type { SaslAcceptor, SaslStep } from './acceptor.ts';
 import { md5 } from './md5.ts';
 
 export interface SaslService {
@@ -17,14 +18,6 @@ export const saslServices = {
 
 /** The maximum token size that RFC 2831 allows. */
 export const saslTokenBytesMax = 4096;
-
-export type SaslStep =
-  | { readonly kind: 'challenge'; readonly token: Uint8Array }
-  | { readonly kind: 'proven'; readonly token: Uint8Array; readonly user: string }
-  | { readonly kind: 'failed' };
-
-/** The server's side of one SASL exchange, in any mechanism: answers each token of the client. */
-export type SaslAcceptor = (token: Uint8Array) => SaslStep;
 
 export interface DigestLogin {
   readonly username: string;

@@ -30,6 +30,7 @@ export class CachedReads implements CacheSource {
   isQuiet(id: number): boolean {
     const connection = this.#ctx.connections.get(id);
     if (connection?.state !== 'open' || connection.isRevalidating || connection.sendsContext) return false;
+    if (connection.isAuthenticating) return false;
     const isIdle = connection.waiting.length === 0 && connection.stashLength === 0 && connection.stalled === 'no';
     return isIdle && isAdmitted(this.#ctx, connection);
   }

@@ -117,6 +117,8 @@ export class Connection {
   identityBytes = 0;
   identitiesRefused = 0;
   sasl: SaslAcceptor | undefined;
+  /** True while the host verifies a SASL token. No request is admitted meanwhile. */
+  isAuthenticating = false;
   waiting: Waiting[] = [];
   /** Number of reads and syncs in `waiting`. It is bounded, because each request or reply may be large. */
   deferred = 0;

@@ -156,6 +156,7 @@ export class Admission {
     else if (
       this.#next.isHeld ||
       this.#next.isThrottled ||
+      connection.isAuthenticating ||
       ((connection.waiting.length > 0 || connection.isRevalidating) && this.#mustWait(connection))
     )
       connection.stalled = 'outstanding';
