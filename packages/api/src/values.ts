@@ -48,6 +48,14 @@ export type Stat = z.output<typeof stat>;
 export const identity = z.object({ scheme: z.string(), id: z.string() }).meta({ id: 'Identity' });
 export type Identity = z.output<typeof identity>;
 
+export const clientLabel = z
+  .object({
+    name: z.string().nullable().describe('The name that the client gave itself, which the server cannot verify'),
+    address: z.string(),
+    identities: z.array(z.string()).describe('Up to four authenticated identities as `scheme:id`, without secrets'),
+  })
+  .meta({ id: 'ClientLabel' });
+
 export const aclEntry = z
   .strictObject({
     scheme: z.string().max(256),

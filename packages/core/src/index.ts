@@ -102,6 +102,8 @@ export type {
   ClientRefusal,
   Caller,
   Closer,
+  LabelProbe,
+  LabelSource,
   Probe,
   SessionProbe,
 } from './contract/probe.ts';

@@ -41,6 +41,8 @@ export {
 export { readExpectedCzxid, writeExpectedCzxid } from './client/expected-czxid.ts';
 export { parseTraceparent, traceContext } from './client/trace-context.ts';
 export type { SpanIds } from './client/trace-context.ts';
+export { clientName, labelField, labelText, parseClientName } from './client/client-label.ts';
+export type { ClientLabel } from './client/client-label.ts';
 export { PathSet } from './paths/path-set.ts';
 export {
   counterOf,

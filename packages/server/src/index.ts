@@ -31,6 +31,11 @@ export { isUnused, planImport, runImport } from './data-tools/import.ts';
 export { Purger, dataDirInUse } from './aliases.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './data-tools/inspect.ts';
 export type { LogFacts, SnapshotFacts } from './data-tools/inspect.ts';
+/** The labels that name the client of each transaction. */
+export { labelsInDirectory } from './storage/label-files.ts';
+export { labelBlockOf, parseLabels } from './storage/label-format.ts';
+export { LabelIndex } from './storage/label-index.ts';
+export type { ClientLabels } from './storage/label-index.ts';
 /** Helpers for TLS and SASL configuration files. Certificates are created by `@corral/server/authority`. */
 export { warningDays } from './cluster/checks.ts';
 export { javaClientTls } from './security/java-client.ts';

@@ -280,5 +280,6 @@ it('the recordings hold every type of packet but for those that only Corral send
     packetTypes.roster,
     packetTypes.inForce,
     packetTypes.moved,
+    packetTypes.labels,
   ]);
 });

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { RouteTable } from '../route.ts';
-import { content, count, cursor, limit, next, path, sessionId, time, zxid } from '../values.ts';
+import { clientLabel, content, count, cursor, limit, next, path, sessionId, time, zxid } from '../values.ts';
 
 const txnKind = z.enum([
   'create',
@@ -37,6 +37,7 @@ const txn = z
     zxid,
     time,
     session: sessionId.describe('The session that made the write; 0x0 for a transaction initiated by the server'),
+    client: clientLabel.nullable().describe('The client of that session; null if no label was recorded'),
     kind: txnKind,
     error: z.string().optional().describe('The name of the error, if the write failed'),
     changes: z.array(change).describe('Up to 20 node changes; with a filter by path, only those that match'),

@@ -8,9 +8,12 @@ import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { decodeFile, decodePem, located } from '../lib/user-input.ts';
+import { ownName } from './own-name.ts';
 
 export interface Target {
   readonly server: string;
+  /** The client's name in the history and in session lists. */
+  readonly name?: string;
   readonly auth: NonNullable<ClientOptions['auth']>;
   readonly sasl?: DigestMd5Options | undefined;
   readonly tls: ClientOptions['tls'];
@@ -43,6 +46,7 @@ export async function resolveTarget(flags: TargetFlags, context: Context, fallba
   const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];
   return {
     server,
+    name: ownName(context.env),
     auth: auth.filter(({ scheme }) => scheme !== 'sasl'),
     sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
     tls: saved === undefined ? undefined : await savedTls(saved, context),

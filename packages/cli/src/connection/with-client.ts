@@ -49,7 +49,7 @@ export async function withClient<T>(
   const tls = target.tls === undefined ? {} : { tls: target.tls };
   const sasl = target.sasl && { sasl: digestMd5(target.sasl) };
   const options = { timeout, auth: target.auth, ...frameLimits, ...tls, ...sasl, ...retry, ...more };
-  const client = await connect(target.server, options);
+  const client = await connect(target.server, { ...options, ...(target.name && { name: target.name }) });
   retries = reconnectsMax;
   try {
     const root = { target: { ...target, server: removeChroot(target.server) }, timeout };

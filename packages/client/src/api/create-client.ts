@@ -1,6 +1,6 @@
 // Platform-independent `createClient` and `connect`, with the client options and their defaults.
 
-import { encodeText, limits } from '@corral/protocol';
+import { clientName, encodeText, labelField, limits } from '@corral/protocol';
 import { Connection } from '../connection/connection.ts';
 import { Emitter, Lifecycle, Background } from '../connection/lifecycle.ts';
 import type { ConnectLimits } from '../connection/lifecycle.ts';
@@ -27,6 +27,11 @@ import type { ScopeOptions } from './client.ts';
 
 /** Options of a client that do not depend on the platform. */
 export interface CommonClientOptions extends ScopeOptions {
+  /**
+   * Name of this client in Corral's history, session lists and console, such as `billing-1`. It has up to 128 printable
+   * characters. Other servers ignore it.
+   */
+  readonly name?: string;
   /**
    * Session timeout to ask for, in milliseconds. The server may choose another one: see `client.session`.
    * @default 15_000
@@ -99,6 +104,10 @@ const defaultReplyBytesMax = 4 << 20;
 
 /** Validators for all options of `createClient` and `connect`. */
 const known: Readonly<Record<keyof CommonClientOptions | keyof ConnectLimits | 'transport' | 'tls', OptionCheck>> = {
+  name: {
+    expected: `a string of 1 to ${clientName.lengthMax} printable characters`,
+    accepts: (value) => typeof value === 'string' && value !== '' && labelField(value) === value,
+  },
   sessionTimeout: kinds.timeout,
   attemptTimeout: kinds.limit,
   callTimeout: kinds.limit,
@@ -210,6 +219,7 @@ function sessionOptions(
   const sessionTimeoutMs = options.sessionTimeout ?? defaultSessionTimeoutMs;
   const share = Math.max(attemptMsMin, sessionTimeoutMs / Math.max(address.endpoints.length, attemptsMin));
   return {
+    name: options.name,
     sessionTimeoutMs,
     attemptTimeoutMs: options.attemptTimeout ?? share,
     offlineQueue: options.offlineQueue === false ? null : { ...defaultQueue, ...options.offlineQueue },

@@ -131,6 +131,12 @@ export class CallTable {
     }
   }
 
+  /** Rejects the calls in flight, none of which the server has run, with its error code. */
+  rejectInFlight(err: number): void {
+    for (const { call } of this.#outbox.clearInFlight(null))
+      this.reject(call, serverError(err, { op: call.op, path: call.path }));
+  }
+
   settle(call: Call, { zxid, err }: ReplyHeader, reader: JuteReader, session: bigint): void {
     this.#saw(zxid);
     if (err === errorCodes.Unimplemented) this.#unknown = call.op;

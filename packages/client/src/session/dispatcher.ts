@@ -1,10 +1,10 @@
 // Traffic on an established connection: sends calls and pings, and dispatches replies and watch events.
 
-import { JuteReader, errorCodes, xids } from '@corral/protocol';
+import { JuteReader, clientName, errorCodes, xids } from '@corral/protocol';
 import type { Infer, records } from '@corral/protocol';
 import { makeError, serverError } from '../lib/errors.ts';
 import type { CallTable } from './call-table.ts';
-import { encodeContext, encodePing, encodeRearm } from './handshake.ts';
+import { encodeContext, encodeName, encodePing, encodeRearm } from './handshake.ts';
 import type { Liveness } from './liveness.ts';
 import type { ServerSelection } from './server-selection.ts';
 import type { EffectQueue, Input } from './session-events.ts';
@@ -26,6 +26,8 @@ export class Dispatcher {
   #probeDelay = 0;
   /** Id of the connection that the server is about to close after rejecting an unknown opcode. */
   #closingLink: number | null = null;
+  /** True if the next connection must not begin with the client's name. */
+  #omitsName = false;
 
   constructor(selection: ServerSelection, calls: CallTable, liveness: Liveness, effects: EffectQueue) {
     this.#selection = selection;
@@ -35,7 +37,9 @@ export class Dispatcher {
   }
 
   /** Restores the watches before it sends queued calls, so that no change after a read is missed. */
-  begin(link: number, readOnly: boolean, now: number): void {
+  begin(link: number, readOnly: boolean, name: string | undefined, now: number): void {
+    if (name !== undefined && !this.#omitsName) this.#effects.send(link, encodeName(name), now);
+    this.#omitsName = false;
     this.#probeDelay = probeMsMin;
     this.#probeAt = readOnly ? now + probeMsMin : Infinity;
     const { watches, lastZxid } = this.#calls;
@@ -77,9 +81,19 @@ export class Dispatcher {
         // An older server may not support setWatches2. Try another server instead of losing the watches.
         if (err !== 0) this.#effects.disconnect(link, serverError(err, { op: 'setWatches2' }));
         return true;
+      case clientName.xid:
+        if (err === errorCodes.SessionClosedRequireAuth) this.#authenticationRequired(link, err);
+        return true;
       default:
         return false;
     }
+  }
+
+  /** A server reports missing authentication only to the first request. That was the name, so pass the error on. */
+  #authenticationRequired(link: number, err: number): void {
+    this.#omitsName = true;
+    this.#calls.rejectInFlight(err);
+    this.#effects.disconnect(link, serverError(err, { op: 'connect' }));
   }
 
   /** Handles the reply to a call. */

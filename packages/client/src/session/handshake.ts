@@ -1,7 +1,8 @@
-// The first frames of a connection, in order: connect request, authentication, setWatches. Calls follow only then,
-// because they need the identities.
+// The first frames of a connection, in order: connect request, authentication, name, setWatches. Calls follow only
+// then, because they need the identities.
 
-import { JuteReader, encodeText, opcodes, records, traceContext, xids } from '@corral/protocol';
+import { JuteReader, clientName, encodeText, opcodes, records, traceContext, xids } from '@corral/protocol';
+import type { JuteWriter } from '@corral/protocol';
 import { encodeFrame } from '../calls/call.ts';
 import type { Rearm } from '../calls/watch-registry.ts';
 import { isBytes } from '../data/results.ts';
@@ -96,6 +97,14 @@ export const encodeSasl = (token: Uint8Array): Uint8Array =>
 
 export const encodeContext = (xid: number, traceparent: string): Uint8Array =>
   encodeFrame(traceContext.opcode, (to) => to.text(traceparent), xid);
+
+export function encodeName(name: string): Uint8Array {
+  const write = (to: JuteWriter): void => {
+    to.text(clientName.prefix + encodeURIComponent(name));
+    to.bool(false); // no watch
+  };
+  return encodeFrame(opcodes.exists, write, clientName.xid);
+}
 
 export const encodePing = (): Uint8Array => encodeFrame(opcodes.ping, () => undefined, xids.ping);
 

@@ -55,6 +55,7 @@ export type Effect =
   | { readonly kind: 'fire'; readonly watcher: Watcher; readonly event: WatchEvent };
 
 export interface SessionOptions {
+  readonly name?: string | undefined;
   readonly sessionTimeoutMs: number;
   /** Timeout for one address, covering TCP, TLS and the session handshake. */
   readonly attemptTimeoutMs: number;

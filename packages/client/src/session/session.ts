@@ -165,7 +165,7 @@ export class SessionMachine {
     if (id !== this.#previousId) this.#effects.add({ kind: 'session', old: this.#previousId, new: id });
     this.#previousId = id;
     this.#enter(readOnly ? 'readonly' : 'connected', null);
-    this.#dispatcher.begin(link, readOnly, now);
+    this.#dispatcher.begin(link, readOnly, this.#options.name, now);
   }
 
   #broken(link: number, cause: Error | null, roundFinished: boolean, now: number): void {

@@ -168,6 +168,8 @@ export interface ClientOrigin {
   readonly identities: readonly Identity[];
   /** The transport is safe from eavesdropping and tampering. */
   readonly isSecure: boolean;
+  /** The name of a client inside the server's process. Other clients send theirs. */
+  readonly name?: string | undefined;
 }
 
 /** A client of which nothing is known but its address. */
@@ -211,6 +213,8 @@ export type Input =
   | EnsembleInput;
 
 export type EnsembleInput =
+  /** Sends client labels to the connected Corral members that `to` accepts. Delivery is not guaranteed. */
+  | (Moment & { readonly kind: 'sendLabels'; readonly data: Uint8Array; readonly to: (sid: number) => boolean })
   /** `corral cluster initialize`: an operator declares the ensemble new, and lists the observers found empty. */
   | (Moment & { readonly kind: 'initialize'; readonly emptyObservers: readonly number[] })
   /** An operator confirms a configuration that another server has announced. */
@@ -243,6 +247,7 @@ export const isEnsembleInput = (input: Input): input is EnsembleInput =>
   input.kind === 'peerClosed' ||
   input.kind === 'dialFailed' ||
   input.kind === 'diskDone' ||
+  input.kind === 'sendLabels' ||
   input.kind === 'initialize' ||
   input.kind === 'acceptConfig';
 

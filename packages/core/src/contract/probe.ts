@@ -113,11 +113,29 @@ export interface SessionProbe {
   roleChanged(hasLeader: boolean, now: number): void;
 }
 
+/** The facts of a connection that make up its client's label. */
+export interface LabelSource extends Caller {
+  readonly name: string | undefined;
+  readonly identities: readonly Identity[];
+}
+
+/** Hooks with which a host records the client of each transaction. */
+export interface LabelProbe {
+  named(connection: LabelSource): void;
+  /** A transaction that this connection requested is about to be applied. */
+  wrote(connection: LabelSource, header: TxnHeader, txn: Txn): void;
+  /** A closeSession is about to be applied. */
+  closing(header: TxnHeader): void;
+  /** The host of member `from` has sent `bytes` with the input `sendLabels`. They are valid only during the call. */
+  received(from: number, bytes: Uint8Array): void;
+}
+
 /** Hooks that a host may provide. An absent method costs nothing. All durations are in ms. */
 export interface Probe {
   /** Called when `memory` is released for reuse. The simulator overwrites it to expose late reads. */
   readonly recycled?: (memory: Uint8Array) => void;
   readonly sessions?: SessionProbe;
+  readonly labels?: LabelProbe;
   /** A request from a client of this server has passed authentication and throttling. */
   admitted?(session: SessionId | undefined, xid: number, opcode: number): void;
   /** An event for the audit log. */

@@ -34,6 +34,10 @@ export class Roster {
     return formatRoster(this.#record);
   }
 
+  runsCorral(sid: number): boolean {
+    return this.#record.corral.includes(sid);
+  }
+
   /** False while a member runs Apache ZooKeeper, or has not joined a Corral leader yet. */
   get isAllCorral(): boolean {
     for (const sid of this.#known.quorums.committed.config.members.keys())

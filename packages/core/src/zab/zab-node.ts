@@ -13,6 +13,7 @@ import { Elector } from './election/elector.ts';
 import type { Guards, Progress } from './election/guards.ts';
 import type { Vote } from './election/vote.ts';
 import { HistoryIdentity } from './history-identity.ts';
+import { sendLabels } from './labels.ts';
 import { MemberState } from './member-state.ts';
 import type { ZabStart } from './member-state.ts';
 import type { HandOver } from './leading/handover.ts';
@@ -268,8 +269,7 @@ export class ZabNode implements Term {
   }
 
   #matchHistory(): void {
-    const { history } = this.known;
-    this.configuration.forgetBeyond(history.last, () => newestConfigIn(history, this.#app));
+    this.configuration.forgetBeyond(this.known.history.last, () => newestConfigIn(this.known.history, this.#app));
     this.#app.configured();
   }
 
@@ -285,6 +285,7 @@ export class ZabNode implements Term {
 
   step(input: EnsembleInput): void {
     if (input.kind === 'initialize' || input.kind === 'acceptConfig') this.guards.lift(input);
+    else if (input.kind === 'sendLabels') sendLabels(this.role, this.roster, input);
     else if (input.kind === 'dialFailed') {
       this.#elector.mesh.dialFailed(input.dial, input.reason, this.known.now);
       this.#role?.dialFailed(input.dial, input.reason);

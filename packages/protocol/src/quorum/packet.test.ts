@@ -103,6 +103,7 @@ describe('packets as Apache servers write them', () => {
       packetTypes.roster,
       packetTypes.inForce,
       packetTypes.moved,
+      packetTypes.labels,
     ]);
   });
 });

@@ -173,7 +173,7 @@ export class EngineHost {
     this.#checkIdle();
   }
 
-  opened(link: ClientLink, { address, identities, isSecure }: ClientOrigin): void {
+  opened(link: ClientLink, { address, identities, isSecure, name }: ClientOrigin): void {
     if (this.#isReplacing) {
       this.#shell.probe.refused?.(address, 'restoring');
       return link.cut();
@@ -186,6 +186,7 @@ export class EngineHost {
       address,
       identities,
       isSecure,
+      name,
       now: performance.now(),
       wall: Date.now(),
     });

@@ -25,6 +25,7 @@ import { handshakeReporter } from '../logging/core-notes.ts';
 import { AuditLog } from '../security/audit-log.ts';
 import { Security } from '../security/security.ts';
 import { SessionHistory } from '../sessions/history.ts';
+import { SessionLabels } from '../sessions/labels.ts';
 import { requestProbe } from '../metrics/replica-metrics.ts';
 import { replicaOptions } from '../host/replica-options.ts';
 import { dataDirs, ensureDirs, writeMyId, writeMemberConfig, readState, restore } from '../storage/restore.ts';
@@ -68,6 +69,7 @@ export class CorralServer {
   readonly #telemetry: Telemetry;
   readonly #audit: AuditLog | undefined;
   readonly #history: SessionHistory;
+  readonly #labels: SessionLabels;
   #stopWatching: (() => void) | undefined;
   #admin: AdminServer[] = [];
   #api: Api | undefined;
@@ -131,6 +133,7 @@ export class CorralServer {
     const metrics = new Metrics();
     const telemetry = (this.#telemetry = new Telemetry(settings, metrics, logger, () => this.host.engine.zab, env));
     const history = (this.#history = historyOf(this, () => this.#listener));
+    const labels = (this.#labels = labelsOf(this, history, logger));
     const threads = (this.#threads = clientThreads(config, security.clientTls, (reason) => this.#halt(reason)));
     const parts: HostParts = {
       options,
@@ -142,6 +145,7 @@ export class CorralServer {
       logger,
       probe: {
         sessions: history,
+        labels,
         ...requestProbe(metrics),
         ...telemetry.probe,
         ...(audit && { audited: audit.record }),
@@ -153,16 +157,13 @@ export class CorralServer {
         telemetry.stepped(began);
       },
       halted: (reason) => this.#halt(reason),
-      tickLate: (ms) => this.facts.tickLate(ms),
-      appending: (count) => this.facts.log.appending(count),
-      appended: (ms) => this.facts.log.appended(ms),
-      snapshotWritten: (ms) => metrics.summary('snapshottime').record(ms),
+      ...timingParts(this, metrics),
     };
     this.host = new EngineHost(parts, restored);
     this.#listener = clientPort(this, threads, security.clientTls, logger);
     this.facts = new HostStatus(
       loaded,
-      { settings, history, metrics, host: this.host, listener: this.#listener, security, audit },
+      { settings, history, labels, metrics, host: this.host, listener: this.#listener, security, audit },
       (snapshot) => this.#restore(snapshot),
     );
     this.facts.restored(restored.result, restoredMs);
@@ -191,6 +192,7 @@ export class CorralServer {
     await beforeServing?.(this);
     this.port = await this.#listener.listen();
     this.#history.start();
+    this.#labels.start();
     host.start();
     this.facts.startedServing();
     this.#stopWatching = this.#security.start(this.#logger);
@@ -288,6 +290,7 @@ export class CorralServer {
     this.#stopWatching?.();
     this.#api?.close();
     this.#history.stop();
+    this.#labels.flush();
     // A member gives up its role as soon as its in-flight requests finish, so that the others can elect a leader while
     // it closes its files.
     if (this.host.engine.zab !== undefined) this.host.step({ kind: 'handOver', restMs: Infinity });
@@ -295,6 +298,7 @@ export class CorralServer {
     if (this.#failure === undefined) await within(drainMs, this.host.settle());
     this.host.stop();
     this.#listener.destroyAll();
+    await this.#labels.stop();
     await Promise.all(this.#admin.map((server) => server.close()));
     if (this.#failure === undefined) await this.#closeLog();
     this.#audit?.record({ operation: 'serverStop', code: undefined });
@@ -327,6 +331,19 @@ function historyOf(server: CorralServer, listener: () => ClientListener): Sessio
     },
   });
 }
+
+const labelsOf = (server: CorralServer, history: SessionHistory, logger: Logger): SessionLabels =>
+  new SessionLabels(history, dataDirs(server.config).snapDir, (input) => server.host.step(input), logger);
+
+const timingParts = (
+  server: CorralServer,
+  metrics: Metrics,
+): Pick<HostParts, 'tickLate' | 'appending' | 'appended' | 'snapshotWritten'> => ({
+  tickLate: (ms) => server.facts.tickLate(ms),
+  appending: (count) => server.facts.log.appending(count),
+  appended: (ms) => server.facts.log.appended(ms),
+  snapshotWritten: (ms) => metrics.summary('snapshottime').record(ms),
+});
 
 function storageParts(
   settings: LiveSettings,

@@ -10,6 +10,16 @@ import type { Outages } from './outages.ts';
 const identitiesMax = 4;
 const nameMax = 128;
 
+/** Identities as `scheme:id`, without the address, passwords or their hashes. */
+export function identityNames(identities: readonly Identity[], digest: ReplicaOptions['digest']): string[] {
+  const shown = identities.filter(({ scheme }) => scheme !== 'ip').slice(0, identitiesMax);
+  return shown.map((identity) => {
+    const { scheme, id } = shownIdentity(identity, digest);
+    // Copy the truncated identity, because a string slice would keep the whole original in memory.
+    return Buffer.from(`${scheme}:${id}`.slice(0, nameMax)).toString();
+  });
+}
+
 export class ConnectionRecord {
   /** The live connection; cleared when it ends, so that this record does not keep its buffers in memory. */
   connection: Connection | undefined;
@@ -82,12 +92,7 @@ export class ConnectionRecord {
     const { identities } = this.connection ?? {};
     if (identities === undefined || identities === this.#named) return this.#names;
     this.#named = identities;
-    const shown = identities.filter(({ scheme }) => scheme !== 'ip').slice(0, identitiesMax);
-    return (this.#names = shown.map((identity) => {
-      const { scheme, id } = shownIdentity(identity, this.#digest);
-      // Copy the truncated identity, because a string slice would keep the whole original in memory.
-      return Buffer.from(`${scheme}:${id}`.slice(0, nameMax)).toString();
-    }));
+    return (this.#names = identityNames(identities, this.#digest));
   }
 
   /** Summarizes the connection for the API. `wallOf` converts a monotonic time to milliseconds since 1970. */

@@ -3,8 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import type { Connection, Engine, EngineView, RecoveryResult, RestoredState } from '@corral/core';
-import { digestVersion } from '@corral/protocol';
-import { opName, ops, zxidOf } from '@corral/protocol';
+import { digestVersion, zxidOf } from '@corral/protocol';
 import { authorizationOf } from './authorization.ts';
 import type {
   Authorization,
@@ -43,12 +42,14 @@ import type { SessionHistory } from '../sessions/history.ts';
 import { SessionReports } from '../sessions/reports.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
+import { connectionStatus } from './connection-status.ts';
 
 /** Time a leader stays out of elections after a handover, so that another member wins. */
 const restMs = 1000;
 
 interface StatusSources {
   readonly history: SessionHistory;
+  readonly labels: ServerStatus['labels'];
   readonly settings: LiveSettings;
   readonly metrics: Metrics;
   readonly host: EngineHost;
@@ -61,6 +62,7 @@ export class HostStatus implements ServerStatus {
   readonly settings: LiveSettings;
   readonly sessions: SessionReports;
   readonly initialConfiguration: string;
+  readonly labels: ServerStatus['labels'];
   readonly version = compatibleVersion;
   readonly metrics: Metrics;
   readonly log: TxnLogMetrics;
@@ -79,7 +81,7 @@ export class HostStatus implements ServerStatus {
   /** `restore` replaces the tree with a snapshot and resolves to its new zxid. */
   constructor(
     loaded: LoadedConfig,
-    { settings, history, metrics, host, listener, security, audit }: StatusSources,
+    { settings, history, labels, metrics, host, listener, security, audit }: StatusSources,
     restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
   ) {
     this.#restore = restore;
@@ -87,6 +89,7 @@ export class HostStatus implements ServerStatus {
     this.sessions = new SessionReports(history, (input) => host.step(input));
     this.initialConfiguration = loaded.initialText;
     this.#host = host;
+    this.labels = labels;
     this.#listener = listener;
     this.security = security;
     this.#audit = audit;
@@ -364,31 +367,6 @@ function withoutCertificate(
 function namespaceOf(of: string): string {
   const end = of.indexOf('/', 1);
   return end < 0 ? of.slice(1) : of.slice(1, end);
-}
-
-function connectionStatus(connection: Connection, address: string): ConnectionStatus {
-  const { session } = connection;
-  const name = opName(connection.lastOpcode);
-  const sent = Math.max(1, connection.packetsSent);
-  return {
-    address,
-    secure: connection.isSecure,
-    interestOps: connection.stalled === 'no' ? 1 : 0,
-    outstanding: connection.waiting.length,
-    received: connection.packetsReceived,
-    sent: connection.packetsSent,
-    sessionId: session?.id ?? 0n,
-    lastOperation: name === undefined ? (session === undefined ? 'NA' : 'SESS') : ops[name].short,
-    establishedAt: connection.openedWall,
-    sessionTimeoutMs: session?.timeoutMs ?? 0,
-    lastCxid: connection.lastXid,
-    lastZxid: connection.lastZxid,
-    lastResponseAt: Math.round(connection.lastReplyAt),
-    lastLatency: connection.lastLatency,
-    minLatency: connection.minLatency === Infinity ? 0 : connection.minLatency,
-    avgLatency: Math.round(connection.totalLatency / sent),
-    maxLatency: connection.maxLatency,
-  };
 }
 
 function bytesIn(dir: string): number {

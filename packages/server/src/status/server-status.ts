@@ -6,6 +6,7 @@ import type { EnsembleConfig } from '@corral/protocol';
 import type { Security } from '../security/security.ts';
 import type { LiveSettings } from '../config/live.ts';
 import type { SessionReports } from '../sessions/reports.ts';
+import type { SessionLabels } from '../sessions/labels.ts';
 import type { LoginThrottle } from '../security/login-throttle.ts';
 import type { MetricsSource } from '../metrics/source.ts';
 
@@ -151,6 +152,7 @@ export interface ServerStatus extends MetricsSource {
   readonly sessions: Pick<SessionReports, 'list' | 'view' | 'end'>;
   /** The configuration file with secrets masked (`LoadedConfig.initialText`). */
   readonly initialConfiguration: string;
+  readonly labels: Pick<SessionLabels, 'labelOf' | 'labelAt' | 'textFrom'>;
 
   /** Wall-clock time. */
   now(): number;

@@ -165,6 +165,7 @@ const quorumPackets: Readonly<Record<PacketName, readonly [Phase, (packet: Quoru
   roster: ['housekeeping', bare],
   inForce: ['housekeeping', bare],
   moved: ['housekeeping', bare],
+  labels: ['housekeeping', bare],
 };
 
 /** Decodes a packet between a leader and a learner. */

@@ -1,7 +1,7 @@
 // Lists the chains of a backup from object names and manifests. There is no index that could go out of sync.
 
 import { formatZxid } from '@corral/protocol';
-import { getManifest, isManifest, isPart, parseChainId, parseSegment, positionText } from './objects.ts';
+import { getManifest, isLabels, isManifest, isPart, parseChainId, parseSegment, positionText } from './objects.ts';
 import type { Manifest, Position, Segment } from './objects.ts';
 import { Damaged, partialPrefix } from './store.ts';
 import type { Store } from './store.ts';
@@ -45,7 +45,8 @@ export async function readCatalog(store: Store): Promise<Catalog> {
   const directories = new Map<string, string[]>();
   for (const key of await store.list()) {
     const [id, name = '', ...deeper] = key.split('/');
-    const isOurs = isPart(name) || isManifest(name) || name.startsWith(partialPrefix) || parseSegment(key);
+    const isOurs =
+      isPart(name) || isManifest(name) || isLabels(name) || name.startsWith(partialPrefix) || parseSegment(key);
     if (!isOurs || deeper.length > 0) continue;
     if (!directories.has(id)) directories.set(id, []);
     directories.get(id)!.push(key);

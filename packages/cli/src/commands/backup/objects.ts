@@ -3,6 +3,7 @@
 //   chain-TIME-HISTORY-RANDOM/snapshot.N.HASH.gz         the snapshot, in parts
 //   chain-TIME-HISTORY-RANDOM/manifest.HASH.json         written after the parts: without it there is no chain
 //   chain-TIME-HISTORY-RANDOM/log.FROM.TO.TIME.HASH.gz   a segment: a log file with the transactions between two positions
+//   chain-TIME-HISTORY-RANDOM/clients.BLOCK.HASH.gz      labels of the clients of those transactions; a restore needs none
 //
 // Each name holds the hash of the content, and a position the hash of its transaction. So writers cannot overwrite each other,
 // and segments of two histories never fit together.
@@ -82,6 +83,7 @@ export function parseChainId(id: string): { readonly history: string; readonly t
 
 export const isPart = (name: unknown): boolean =>
   typeof name === 'string' && /^snapshot\.\d{6}\.[0-9a-f]{32}\.gz$/.test(name);
+export const isLabels = (name: string): boolean => /^clients\.[0-9a-f]{1,14}\.[0-9a-f]{32}\.gz$/.test(name);
 export const isManifest = (name: string): boolean => /^manifest\.[0-9a-f]{32}\.json$/.test(name);
 
 export function parseSegment(key: string): Segment | undefined {

@@ -8,6 +8,7 @@ import type { Zxid } from '@corral/protocol';
 import { pause } from '../../lib/time.ts';
 import { chainsOf, endOf, readCatalog } from './catalog.ts';
 import type { Chain } from './catalog.ts';
+import { copyLabels } from './labels.ts';
 import {
   getChecked,
   hashOf,
@@ -179,9 +180,10 @@ async function extend({ store }: Shipping, server: Source, chain: Chain): Promis
     goal ??= page.lastZxid;
     const [to, time] = [positionOf(last), timeOf(server, last)];
     const log = Buffer.concat([logFileHeader(), page.bytes.subarray(page.records[0].offset)]);
+    const labelKeys = await copyLabels(server, store, chain, page.records);
     const key = await putPacked(store, `${chain.id}/log.${positionText(from)}.${positionText(to)}.${time}`, log);
     if ((await store.get(chain.manifestKey)) === undefined) {
-      await store.remove(key);
+      for (const written of [key, ...labelKeys]) await store.remove(written);
       throw new Error(
         `backup ${chain.id} was removed while this run was appending to it; the next run starts a new chain`,
       );

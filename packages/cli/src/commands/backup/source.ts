@@ -73,6 +73,14 @@ export async function readPage(server: Source, after?: Zxid): Promise<Page> {
   return { source, time, ttlNodes, reach, isLeader, lastZxid: zxidIn(headers, server), anchor, records, bytes };
 }
 
+/** Fetches the client labels from zxid `from` to the end of its block. Throws SourceFailed. */
+export async function readLabels(server: Source, from: number): Promise<string> {
+  const { headers, body } = await request(server, `txn_log?labels=true&after=${formatZxid(from)}`, server.timeoutMs);
+  const bytes = await bounded(body);
+  // An older release ignores the parameter, and sends its log.
+  return bytes !== undefined && headers.has('labels') ? Buffer.from(bytes).toString() : '';
+}
+
 /** Starts a snapshot download. The caller must read the whole body or abort `server.signal`. Throws SourceFailed. */
 export async function openSnapshot(server: Source): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
   const { headers, body } = await request(server, 'snapshot?streaming=true', Math.max(server.timeoutMs, snapshotMsMax));

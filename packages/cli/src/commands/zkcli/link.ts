@@ -7,6 +7,7 @@ import { ShellError, WatchBook, errorLine } from '@corral/shell';
 import type { Announce, Link } from '@corral/shell';
 import type { Target } from '../../connection/target.ts';
 import { frameLimits, reconnectsMax } from '../../connection/with-client.ts';
+import { ownName } from '../../connection/own-name.ts';
 
 export interface LinkOptions {
   readonly server: string;
@@ -59,6 +60,7 @@ export class ClientLink implements Link {
     this.#announce = announce;
     const saved = options.saved?.server === options.server ? options.saved : undefined;
     this.client = createClient(options.server, {
+      name: options.saved?.name ?? ownName({}),
       sessionTimeout: options.sessionTimeout,
       readOnly: options.readOnly ? 'allow' : 'refuse',
       ...frameLimits,

@@ -88,6 +88,8 @@ export class Connection {
   readonly link: Link;
   readonly address: string;
   readonly isSecure: boolean;
+  /** The name that the client gave itself. */
+  name: string | undefined;
   readonly openedAt: number;
   /** `openedAt` as wall-clock time, for `cons`. */
   readonly openedWall: number;
@@ -145,11 +147,18 @@ export class Connection {
   maxLatency = 0;
   totalLatency = 0;
 
-  constructor(id: number, link: Link, { address, identities, isSecure }: ClientOrigin, now: number, wall: number) {
+  constructor(
+    id: number,
+    link: Link,
+    { address, identities, isSecure, name }: ClientOrigin,
+    now: number,
+    wall: number,
+  ) {
     this.id = id;
     this.link = link;
     this.address = address;
     this.isSecure = isSecure;
+    this.name = name;
     this.openedAt = now;
     this.openedWall = wall;
     this.identities = identities;

@@ -2,10 +2,11 @@
 // unless an earlier write of the connection is in flight. Writes are prepared at once and answered when applied.
 // Replies keep the request order.
 
-import { JuteReader, ProtocolError, errorCodes, opcodes, records, traceContext } from '@corral/protocol';
+import { JuteReader, ProtocolError, clientName, errorCodes, opcodes, records, traceContext } from '@corral/protocol';
 import type { OpName } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { authenticate, isAdmitted, saslStep } from './auth.ts';
+import { receiveName } from './client-name.ts';
 import { blocks } from '../connection/connection.ts';
 import type { Connection, DeferredFrame, Waiting, WaitingSync } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
@@ -216,6 +217,8 @@ export class Admission {
     }
     if (connection.sendsContext && opcode === traceContext.opcode)
       return receiveTraceContext(ctx, connection, xid, body);
+    if (xid === clientName.xid && receiveName(ctx, connection, opcode, body))
+      return this.#fail(connection, xid, errorCodes.NoNode);
     if (refusesRequest(ctx, connection, opcode)) return this.#fail(connection, xid, errorCodes.ThrottledOp);
     ctx.host.probe?.admitted?.(connection.session?.id, xid, opcode);
     if (handler?.kind === 'write') return this.#write(connection, xid, opcode);

@@ -17,6 +17,7 @@ export const operatorCxid = -99;
 export function reportSessionTxn({ host }: Context, header: TxnHeader, txn: Txn, isAsked: boolean): void {
   if (txn.kind === 'createSession') host.probe?.sessions?.created(header.clientId, txn.timeoutMs, header.time);
   if (txn.kind !== 'closeSession') return;
+  host.probe?.labels?.closing(header);
   const byCxid = header.cxid === 0 ? 'expired' : header.cxid === operatorCxid ? 'operator' : 'closed';
   const how = isAsked ? 'closed' : byCxid; // a client may choose any xid
   host.probe?.sessions?.closed(header.clientId, how, header.zxid, header.time);
@@ -25,6 +26,7 @@ export function reportSessionTxn({ host }: Context, header: TxnHeader, txn: Txn,
 /** Applies a write of one of our clients and answers it. */
 export function applyAndReply(ctx: Context, write: CommittedWrite): void {
   ctx.host.probe?.applying?.(write.header);
+  if (write.connection !== undefined) ctx.host.probe?.labels?.wrote(write.connection, write.header, write.txn);
   applyWrite(ctx, write);
   ctx.host.probe?.wrote?.(write);
 }

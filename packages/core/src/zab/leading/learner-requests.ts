@@ -15,6 +15,7 @@ import {
   zxidNone,
 } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
+import { receiveLabels } from '../labels.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Broadcast } from './broadcast.ts';
 import { logLearner } from './learner-log.ts';
@@ -64,6 +65,11 @@ export class LearnerRequests {
       writeRevalidateReply(out, { session, valid });
       endPacket(out, frame);
     });
+  }
+
+  /** Passes the labels of a learner's clients to the host. */
+  labels({ sid, state }: LearnerProgress, packet: QuorumPacket): void {
+    if (state === 'serving') receiveLabels(this.#parts.known, sid, packet);
   }
 
   /** Handles a learner's report of a digest mismatch, sent just before it disconnects. */

@@ -111,6 +111,10 @@ export class LeaderChannel implements LeaderAccess {
     writePacket(this.#out, packetTypes.handOver, zxidNone);
   }
 
+  labels(bytes: Uint8Array): void {
+    writePacket(this.#out, packetTypes.labels, zxidNone, bytes);
+  }
+
   differs(zxid: Zxid): void {
     writePacket(this.#out, packetTypes.differs, zxid);
   }

@@ -14,6 +14,7 @@ import {
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { PeerLink } from '../../contract/effects.ts';
 import { epochStart } from '../history.ts';
+import { receiveLabels } from '../labels.ts';
 import { Acceptance } from './acceptance.ts';
 import { Discovery } from './discovery.ts';
 import { Intake } from './intake.ts';
@@ -40,6 +41,7 @@ export class Learner implements Role {
   readonly #known: MemberState;
   readonly #parts: RoleParts;
   readonly #link = new LeaderChannel();
+  readonly sendLabels = (data: Uint8Array): void => this.#link.labels(data);
   readonly #intake = new Intake(
     this.#link,
     (packet) => this.#handle(packet),
@@ -111,8 +113,7 @@ export class Learner implements Role {
   }
 
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {
-    if (connection !== this.#connection || !this.#link.isOpen) return;
-    this.#take(bytes, start, end);
+    if (connection === this.#connection && this.#link.isOpen) this.#take(bytes, start, end);
   }
 
   /** Invalid input from the leader ends the role, but never halts the server. */
@@ -156,6 +157,7 @@ export class Learner implements Role {
       packetTypes.moved,
       (learner, { data }) => learner.#parts.app.pipeline.learner.moved(readRevalidateReply(data).session),
     ],
+    [packetTypes.labels, (learner, packet) => receiveLabels(learner.#known, learner.leader, packet)],
     [packetTypes.sync, (learner) => learner.#synced()],
     [packetTypes.historyId, (learner, packet) => learner.sync.receiveHistoryId(packet, learner.isServing)],
     [packetTypes.roster, (learner, packet) => learner.sync.receiveRoster(packet)],
@@ -243,8 +245,7 @@ export class Learner implements Role {
 
   /** Applies the committed, durable transactions, and ends the role if the tree has diverged. */
   #apply(): void {
-    if (this.phase !== 'serving') return;
-    this.#leaveIfWrong(this.#state.apply(this.#acceptance.ready));
+    if (this.phase === 'serving') this.#leaveIfWrong(this.#state.apply(this.#acceptance.ready));
   }
 
   #leaveIfWrong(differing: Zxid | undefined): void {

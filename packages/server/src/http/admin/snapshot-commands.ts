@@ -24,7 +24,8 @@ export const privileged = [
   {
     name: 'txn_log',
     meaning:
-      'Sends committed transactions from the zxid `after` on, as a log file, for `corral backup`. Not in Apache.',
+      'Sends committed transactions from the zxid `after` on, as a log file, for `corral backup`. With ' +
+      '`labels=true`, sends the labels of their clients instead. Not in Apache.',
     aliases: [],
     method: 'GET',
   },
@@ -89,7 +90,7 @@ export async function runPrivileged(
   const row = privileged.find((candidate) => candidate.name === call.name);
   if (row?.method !== call.method) return refused(500, `${call.name} needs the method ${row?.method ?? 'of its kind'}`);
   if (call.name === 'hand_over') return handOver(facts, limiter);
-  if (call.name === 'txn_log') return txnLog(facts, call.query['after']);
+  if (call.name === 'txn_log') return txnLog(facts, call.query);
   const { config, metrics } = facts;
   const enabled = call.name === 'snapshot' ? config.adminSnapshotEnabled : config.adminRestoreEnabled;
   if (!enabled) return refused(503, `${call.name} command is disabled`);
@@ -153,11 +154,15 @@ async function handOver(facts: ServerStatus, limiter: RateLimiter): Promise<Outc
 }
 
 /** Requires an administrator, because the logs contain past data that the current ACLs do not cover. */
-async function txnLog(facts: ServerStatus, after: string | undefined): Promise<Outcome> {
+async function txnLog(facts: ServerStatus, { after, labels }: Partial<PrivilegedCall['query']>): Promise<Outcome> {
   const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
   if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
   if (after !== undefined && !(/^0x[0-9a-f]{1,16}$/.test(after) && isSafeZxid(Number(after))))
     return refused(400, 'the parameter "after" must be a zxid, such as 0x1f');
+  if (labels === 'true') {
+    const bytes = Buffer.from(await facts.labels.textFrom(Number(after ?? 0)));
+    return { kind: 'bytes', bytes, headers: { labels } };
+  }
   const log = await facts.decidedLog(after === undefined ? undefined : Number(after));
   if (log === undefined)
     return refused(

@@ -73,8 +73,19 @@ export const txnFeed = (path: string, call: Call): Feed<'txn'> => ({
  */
 const firstAfter = (after: number, upTo: number): number => (counterOf(after as Zxid) === 0 ? upTo : after + 1);
 
+/** Like `scan`, with the label of each transaction's client. */
+async function find(search: Search, call: Call): ReturnType<typeof scan> {
+  const found = await scan(search, call);
+  const { labels } = call.facts;
+  for (const txn of found.txns) {
+    const session = BigInt(txn.session);
+    txn.client = (await labels.labelAt(session, Number(txn.zxid))) ?? labels.labelOf(session) ?? null;
+  }
+  return found;
+}
+
 /** Searches the log for transactions. If it stops before the end of the range, `next` is the zxid to resume at. */
-async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next: number | undefined }> {
+async function scan(search: Search, call: Call): Promise<{ txns: TxnJson[]; next: number | undefined }> {
   const { after, upTo, order, limit } = search;
   const visibility = new Visibility(call.host, call.caller.identities);
   const txns: TxnJson[] = [];
@@ -135,7 +146,7 @@ function* txnJson(
   if (filter.path !== undefined && changes.length === 0) return undefined;
   const failure = error !== undefined && { error: errorName(error) ?? String(error) };
   const session = formatSessionId(clientId);
-  return { zxid: formatZxid(zxid), time, session, kind, ...failure, changes, changesTotal: count };
+  return { zxid: formatZxid(zxid), time, session, client: null, kind, ...failure, changes, changesTotal: count };
 }
 
 function changeJson(part: Part, zxid: number, visibility: Visibility, { isMasked }: Call): Change {

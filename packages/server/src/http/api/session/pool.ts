@@ -39,7 +39,7 @@ export class SessionPool {
         );
       oldest.close();
     }
-    return new Session(this.#parts, origin, () => this.#sessions.delete(key));
+    return new Session(this.#parts, { ...origin, name: 'http-api' }, () => this.#sessions.delete(key));
   }
 
   close(): void {

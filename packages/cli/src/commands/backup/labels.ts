@@ -1,0 +1,44 @@
+// Copies the labels of clients into a backup, and looks them up in a backup or on running servers.
+
+import type { LogRecord } from '@corral/core';
+import { LabelIndex, labelBlockOf, parseLabels } from '@corral/server';
+import type { ClientLabels } from '@corral/server';
+import type { Chain } from './catalog.ts';
+import { getChecked, putPacked } from './objects.ts';
+import { readLabels } from './source.ts';
+import type { Source } from './source.ts';
+import type { Store } from './store.ts';
+
+const stemOf = ({ id }: Chain, block: number): string => `${id}/clients.${block.toString(16)}`;
+
+/** Stores the labels for the next segment of a chain, which holds `records`. Returns the keys that it wrote. */
+export async function copyLabels(
+  server: Source,
+  store: Store,
+  chain: Chain,
+  records: readonly LogRecord[],
+): Promise<string[]> {
+  const keys: string[] = [];
+  // The first segment also needs the labels that were recorded before the snapshot.
+  const from = chain.segments.length === 0 ? 0 : records[0].zxid;
+  for (const block of new Set(records.map(({ zxid }) => labelBlockOf(zxid)))) {
+    const text = await readLabels(server, Math.max(block, from));
+    if (text !== '') keys.push(await putPacked(store, stemOf(chain, block), Buffer.from(text)));
+  }
+  return keys;
+}
+
+export const labelsInBackup = (store: Store, chains: readonly Chain[]): ClientLabels =>
+  new LabelIndex(async (block) => {
+    const keys = chains.flatMap((chain) => chain.keys.filter((key) => key.startsWith(`${stemOf(chain, block)}.`)));
+    const parts: Uint8Array[] = [];
+    for (const key of keys) parts.push(await getChecked(store, key).catch(() => new Uint8Array()));
+    return parseLabels(Buffer.concat(parts).toString());
+  });
+
+/** Merges the labels of all servers, because members under an Apache leader know only their own clients. */
+export const labelsOnServers = (servers: readonly Source[]): ClientLabels =>
+  new LabelIndex(async (block) => {
+    const texts = await Promise.all(servers.map((server) => readLabels(server, block).catch(() => '')));
+    return parseLabels(texts.join('\n'));
+  });

@@ -1,0 +1,35 @@
+// Client names and labels. A client sends its name as an ordinary `exists` request with a reserved xid, so a server
+// that does not know names answers NoNode. Some servers would refuse a longer handshake.
+
+/** Describes the client of a session. No field contains a secret or a control character. */
+export interface ClientLabel {
+  /** The name that the client gave itself, which the server cannot verify. */
+  readonly name: string | null;
+  readonly address: string;
+  /** Authenticated identities as `scheme:id`. */
+  readonly identities: string[];
+}
+
+/** Wire constants of the request that names a client. Its path is `prefix` and the percent-encoded name. */
+export const clientName = { xid: -16, prefix: '/zookeeper/client=', lengthMax: 128 } as const;
+
+const unprintable = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
+
+/** Truncates a field of a label, and replaces the characters that could move a cursor or reorder a line. */
+export const labelField = (text: string): string => text.slice(0, clientName.lengthMax).replace(unprintable, '?');
+
+/** The name in the path of a naming request; undefined for any other path. */
+export function parseClientName(path: string): string | undefined {
+  if (!path.startsWith(clientName.prefix) || path.length > 10 * clientName.lengthMax) return undefined;
+  try {
+    return labelField(decodeURIComponent(path.slice(clientName.prefix.length))) || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A label in one line, such as `billing-1 (10.0.0.7:51234, digest:bob)`. */
+export function labelText({ name, address, identities }: ClientLabel): string {
+  const [first, ...rest] = [...(name === null ? [] : [name]), address, ...identities];
+  return rest.length === 0 ? first : `${first} (${rest.join(', ')})`;
+}

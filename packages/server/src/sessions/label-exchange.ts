@@ -1,0 +1,107 @@
+// Copies client labels to the other members, through the leader. The first line of a message gives its kind:
+//
+//   new          labels that the receiver cannot have yet
+//   again        labels that the receiver may have
+//   since ZXID   a learner has joined, and asks for the labels that it has missed
+
+import { setImmediate as turn } from 'node:timers/promises';
+import type { InputBody } from '@corral/core';
+import { formatZxid } from '@corral/protocol';
+import { formatLabels, labelBlockOf, parseLabels } from '../storage/label-format.ts';
+import type { LabelRecord } from '../storage/label-format.ts';
+import type { LabelStore } from './label-store.ts';
+
+type Recipients = (sid: number) => boolean;
+
+const recordsPerMessage = 256;
+/** Blocks sent to a member that joins. One that has missed more gets a snapshot, and so has no older log. */
+const blocksRepeated = 4;
+/** Limit on the received messages that wait to be handled. Further ones are dropped. */
+const queuedBytesMax = 16 << 20;
+/** Added to the size of each queued message, so that short ones are limited too. */
+const overheadBytes = 1024;
+const everyone: Recipients = () => true;
+
+export class LabelExchange {
+  readonly #store: LabelStore;
+  readonly #step: (input: InputBody) => void;
+  readonly #failed: (error: unknown) => void;
+  /** The members whose `since` is being answered. */
+  readonly #joining = new Set<number>();
+  #queue = Promise.resolve();
+  #queuedBytes = 0;
+
+  constructor(store: LabelStore, step: (input: InputBody) => void, failed: (error: unknown) => void) {
+    this.#store = store;
+    this.#step = step;
+    this.#failed = failed;
+  }
+
+  publish(records: readonly LabelRecord[]): void {
+    this.#send('new', records, everyone).catch(this.#failed);
+  }
+
+  /** On a learner that has joined a leader: exchanges the labels from `zxid` on, in both directions. */
+  joined(zxid: number): void {
+    this.#sendText(`since ${formatZxid(zxid)}\n`, everyone);
+    this.#repeat(zxid, everyone).catch(this.#failed);
+  }
+
+  /** Called during a step of the core, so the message is handled later. */
+  received(from: number, bytes: Uint8Array): void {
+    const size = bytes.length + overheadBytes;
+    if (this.#queuedBytes + size > queuedBytesMax) return;
+    const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+    this.#queuedBytes += size;
+    this.#queue = this.#queue
+      .then(() => this.#handle(from, text))
+      .catch(this.#failed)
+      .finally(() => (this.#queuedBytes -= size));
+  }
+
+  async #handle(from: number, text: string): Promise<void> {
+    const [head, kind, zxid] = /^(?:(new|again)|since (0x[\da-f]{1,14}))\n/.exec(text) ?? [];
+    if (head === undefined) return;
+    if (kind === undefined) return void this.#answer(from, Number(zxid)).catch(this.#failed);
+    const added: LabelRecord[] = [];
+    for (const record of await parseLabels(text.slice(head.length))) {
+      if (kind === 'again' && (await this.#store.has(record))) continue;
+      this.#store.add(record);
+      added.push(record);
+    }
+    void this.#store.files.flush();
+    // Only a leader has other members to pass them on to.
+    await this.#send(kind, added, (sid) => sid !== from);
+  }
+
+  async #answer(learner: number, zxid: number): Promise<void> {
+    if (this.#joining.has(learner)) return;
+    this.#joining.add(learner);
+    try {
+      await this.#repeat(zxid, (sid) => sid === learner);
+      await this.#send('again', this.#store.live(), (sid) => sid === learner);
+    } finally {
+      this.#joining.delete(learner);
+    }
+  }
+
+  async #repeat(since: number, to: Recipients): Promise<void> {
+    const { files } = this.#store;
+    const blocks = (await files.blocks()).filter((block) => block >= labelBlockOf(since));
+    for (const block of blocks.slice(-blocksRepeated)) {
+      const missed = (await files.read(block)).filter(({ zxid }) => zxid >= since);
+      await this.#send('again', missed, to);
+    }
+  }
+
+  async #send(kind: string, records: readonly LabelRecord[], to: Recipients): Promise<void> {
+    for (let at = 0; at < records.length; at += recordsPerMessage) {
+      this.#sendText(`${kind}\n${formatLabels(records.slice(at, at + recordsPerMessage))}`, to);
+      await turn();
+    }
+  }
+
+  #sendText(text: string, to: Recipients): void {
+    this.#step({ kind: 'sendLabels', data: Buffer.from(text), to });
+  }
+}

@@ -1,0 +1,89 @@
+// The client labels that a server knows, its own and those of other members: by transaction in files, and by session in
+// memory.
+
+import type { EngineView } from '@corral/core';
+import type { ClientLabel, SessionId } from '@corral/protocol';
+import type { LabelFiles } from '../storage/label-files.ts';
+import { labelBlockOf } from '../storage/label-format.ts';
+import type { LabelRecord } from '../storage/label-format.ts';
+
+/** Labels of ended sessions that stay in memory. */
+const endedMax = 10_000;
+
+export class LabelStore {
+  readonly files: LabelFiles;
+  readonly #view: () => EngineView;
+  /** The latest label of each session, with the zxid of its latest stored record. */
+  readonly #latest = new Map<bigint, LabelRecord>();
+
+  constructor(files: LabelFiles, view: () => EngineView) {
+    this.files = files;
+    this.#view = view;
+  }
+
+  labelOf(session: bigint): ClientLabel | undefined {
+    return this.#latest.get(session)?.label;
+  }
+
+  add(record: LabelRecord): void {
+    if (record.zxid > 0) this.files.add(record);
+    const zxid = this.#latest.get(record.session)?.zxid ?? 0;
+    if (record.zxid >= zxid) this.#latest.set(record.session, record);
+    else if (record.zxid === 0) this.#latest.set(record.session, { ...record, zxid });
+  }
+
+  async has({ session, zxid }: LabelRecord): Promise<boolean> {
+    return zxid === 0 ? this.#latest.has(session) : (await this.files.index.recordAt(session, zxid))?.zxid === zxid;
+  }
+
+  /** The labels of the open sessions, without zxids. */
+  live(): LabelRecord[] {
+    const open = [...this.#latest.values()].filter(({ session }) => this.#isLive(session));
+    return open.map((record) => ({ ...record, zxid: 0 }));
+  }
+
+  /** Stores the label of a session at `zxid`, unless it has a record in block `first` or later. True if it did. */
+  renew(session: bigint, zxid: number, first = labelBlockOf(zxid)): boolean {
+    const latest = this.#latest.get(session);
+    if (latest === undefined || (latest.zxid > 0 && latest.zxid >= first)) return false;
+    this.add({ ...latest, zxid });
+    return true;
+  }
+
+  /** After a restart, reads the labels of the sessions that own ephemeral nodes: their clients may never return. */
+  async load(signal: AbortSignal): Promise<void> {
+    const wanted = new Set(this.#owners());
+    for (const block of (await this.files.blocks()).reverse()) {
+      if (wanted.size === 0 || signal.aborted) return;
+      for (const record of (await this.files.read(block)).reverse())
+        if (wanted.delete(record.session) && !this.#latest.has(record.session))
+          this.#latest.set(record.session, record);
+    }
+  }
+
+  /** Deletes the labels of transactions before `zxid`. A lock can be older than the log, so its owner's label moves. */
+  async purge(zxid: number): Promise<void> {
+    const first = labelBlockOf(zxid);
+    for (const session of this.#owners()) this.renew(session, this.#view().tree.lastZxid + 1, first);
+    await this.files.removeBefore(first);
+  }
+
+  /** Bounds the memory by forgetting the oldest ended sessions. */
+  forgetEnded(): void {
+    const { sessions, locals } = this.#view();
+    const sizeMax = sessions.size + locals.size + endedMax;
+    for (const session of this.#latest.keys()) {
+      if (this.#latest.size <= sizeMax) return;
+      if (!this.#isLive(session)) this.#latest.delete(session);
+    }
+  }
+
+  #owners(): bigint[] {
+    return Array.from(this.#view().tree.ephemeralOwners(), ([session]) => session);
+  }
+
+  #isLive(session: bigint): boolean {
+    const { sessions, locals } = this.#view();
+    return (sessions.get(session as SessionId) ?? locals.get(session as SessionId)) !== undefined;
+  }
+}

@@ -1,0 +1,83 @@
+// The files `clients.<zxid>` beside the snapshots, each with one block of client labels. Apache ZooKeeper ignores them.
+// They are not synced to disk, because no write may wait for its label.
+
+import { appendFile, readFile, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { formatLabels, labelBlockOf, parseLabels } from './label-format.ts';
+import type { LabelRecord } from './label-format.ts';
+import { LabelIndex } from './label-index.ts';
+import type { ClientLabels } from './label-index.ts';
+
+/** Limit on the records that wait for a slow disk. Further ones are dropped. */
+const pendingMax = 100_000;
+
+const nameOf = (block: number): string => `clients.${block.toString(16)}`;
+
+/** The label files among the names, oldest first. */
+export const labelFilesIn = (names: readonly string[]): { name: string; zxid: number }[] =>
+  names
+    .filter((name) => /^clients\.[\da-f]{1,14}$/.test(name))
+    .map((name) => ({ name, zxid: Number.parseInt(name.split('.')[1], 16) }))
+    .sort((a, b) => a.zxid - b.zxid);
+
+const readBlock = (dir: string, block: number): Promise<LabelRecord[]> =>
+  readFile(join(dir, nameOf(block)), 'utf8').then(parseLabels, () => []);
+
+/** The client labels in the `version-2` directory of a dataDir. */
+export const labelsInDirectory = (snapDir: string): ClientLabels =>
+  new LabelIndex((block) => readBlock(snapDir, block));
+
+export class LabelFiles {
+  readonly index = new LabelIndex((block) => this.read(block));
+  readonly #dir: string;
+  readonly #failed: (error: unknown) => void;
+  readonly #pending: LabelRecord[] = [];
+  #writing = Promise.resolve();
+  /** The block of the last successful append. Any other file may end in a torn line. */
+  #intact: number | undefined;
+
+  constructor(snapDir: string, failed: (error: unknown) => void) {
+    this.#dir = snapDir;
+    this.#failed = failed;
+  }
+
+  /** Queues a record for the next `flush`. */
+  add(record: LabelRecord): void {
+    if (this.#pending.length >= pendingMax) return;
+    this.#pending.push(record);
+    this.index.added(record);
+  }
+
+  /** Never rejects. */
+  flush(): Promise<void> {
+    return (this.#writing = this.#writing.then(() => this.#append()).catch(this.#failed));
+  }
+
+  async #append(): Promise<void> {
+    const records = this.#pending.splice(0);
+    for (const block of new Set(records.map(({ zxid }) => labelBlockOf(zxid)))) {
+      const text = formatLabels(records.filter(({ zxid }) => labelBlockOf(zxid) === block));
+      const separator = block === this.#intact ? '' : '\n';
+      this.#intact = undefined;
+      await appendFile(join(this.#dir, nameOf(block)), separator + text);
+      this.#intact = block;
+    }
+  }
+
+  async read(block: number): Promise<LabelRecord[]> {
+    await this.flush();
+    return readBlock(this.#dir, block);
+  }
+
+  /** The stored blocks, oldest first. */
+  async blocks(): Promise<number[]> {
+    await this.flush();
+    return labelFilesIn(await readdir(this.#dir)).map(({ zxid }) => zxid);
+  }
+
+  async removeBefore(first: number): Promise<void> {
+    for (const block of await this.blocks())
+      if (block < first) await rm(join(this.#dir, nameOf(block)), { force: true });
+    this.index.clear();
+  }
+}
