@@ -21,7 +21,16 @@ export type { Happening, Recording } from './scenario/record.ts';
 export { ScenarioError } from './scenario/script.ts';
 // An ensemble that is stepped interactively.
 export { Lab } from './lab/lab.ts';
-export type { LabCell, LabClient, LabNetwork, LabRequest, LabServer, LabState } from './lab/state.ts';
+export type {
+  LabBallot,
+  LabCell,
+  LabClient,
+  LabNetwork,
+  LabQueue,
+  LabRequest,
+  LabServer,
+  LabState,
+} from './lab/state.ts';
 // A simulated ensemble that can rewind and replay, for the browser's explorer page.
 export { Player } from './lab/player.ts';
 export type { Goal } from './lab/player.ts';

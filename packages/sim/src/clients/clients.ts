@@ -1,8 +1,9 @@
 // Simple clients: one session, one request at a time, and a reconnect after connection loss. Each records its replies
 // for the final checks.
 
-import { JuteWriter, encodeText, errorCodes, openAcl, opcodes, ops } from '@corral/protocol';
+import { JuteWriter, encodeText, errorCodes, openAcl, opcodes, ops, xids } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
+import { readChildren, readMultiError } from '../base/replies.ts';
 import { checkAnswer, checkOwnReply } from './reply-check.ts';
 import { ClientSession, planMax } from './client-session.ts';
 
@@ -26,7 +27,10 @@ export type ClientOp =
       /** Expected version of the active configuration. */
       readonly version?: number;
     }
-  | { readonly kind: 'delete' | 'get' | 'sync' | 'close'; readonly path: string };
+  /** A multi of any writes. `path` is that of the first. */
+  | { readonly kind: 'atomic'; readonly path: string; readonly parts: readonly ClientOp[] }
+  | { readonly kind: 'children' | 'exists'; readonly path: string; readonly watch: boolean }
+  | { readonly kind: 'check' | 'delete' | 'get' | 'sync' | 'close'; readonly path: string };
 
 export type Reconfig = ClientOp & { readonly kind: 'reconfig' };
 
@@ -49,7 +53,12 @@ export interface Done {
   readonly mzxid?: number;
   /** Path returned by a create, including any sequence number. */
   readonly created?: string;
+  readonly children?: readonly string[];
+  /** The ephemeralOwner that an exists returned. */
+  readonly owner?: bigint;
 }
+
+type Result = Pick<Done, 'value' | 'mzxid' | 'created' | 'children' | 'owner'>;
 
 interface Waiting {
   readonly op: ClientOp;
@@ -72,6 +81,8 @@ export class SimClient extends ClientSession {
   readonly plan: ClientOp[] = [];
   /** Called with the outcome of each operation. */
   answered: ((done: Done) => void) | undefined;
+  /** Called for each watch event. */
+  notified: (() => void) | undefined;
   #waiting: Waiting | undefined;
   #nextXid = 1;
 
@@ -118,6 +129,7 @@ export class SimClient extends ClientSession {
     const xid = frame.int();
     const zxid = frame.longNumber();
     const error = frame.int();
+    if (xid === xids.watchEvent) this.notified?.();
     if (xid < 0) return;
     const waiting = this.#waiting;
     if (waiting === undefined) return;
@@ -127,15 +139,9 @@ export class SimClient extends ClientSession {
       checkAnswer(this.world.auditor.ghost, this.id, { xid: waiting.xid, seen: this.lastZxid }, { xid, zxid });
       this.lastZxid = zxid;
     }
-    if (error === 0 && waiting.op.kind === 'get') {
-      const { data, stat } = ops.getData.response.read(frame);
-      const value = data === null ? '' : String.fromCharCode(...data);
-      this.#remember(waiting, 'ok', 0, zxid, { value, mzxid: Number(stat.mzxid) });
-    } else if (error === 0 && waiting.op.kind === 'create') {
-      this.#remember(waiting, 'ok', 0, zxid, { created: ops.create.response.read(frame).path ?? '' });
-    } else if (error === 0 && waiting.op.kind === 'multi' && frame.int() < 0)
-      this.#remember(waiting, 'refused', -1, zxid);
-    else this.#remember(waiting, error === 0 ? 'ok' : 'refused', error, zxid);
+    const code = error === 0 ? errorInBody(waiting.op, frame) : error;
+    if (code === 0) this.#remember(waiting, 'ok', 0, zxid, resultOf(waiting.op, frame));
+    else this.#remember(waiting, 'refused', code, zxid);
     if (waiting.op.kind === 'close') return this.stop();
     this.#sendNext();
   }
@@ -145,7 +151,7 @@ export class SimClient extends ClientSession {
     outcome: Done['outcome'],
     error: number,
     zxid: number,
-    facts: Pick<Done, 'value' | 'mzxid' | 'created'> = {},
+    facts: Result = {},
   ): void {
     const answeredAt = this.world.queue.now;
     this.world.trace.number(zxid);
@@ -157,6 +163,29 @@ export class SimClient extends ClientSession {
     ghost.markIfKnown(`${op.kind} ${outcome}`);
     if (op.kind === 'reconfig') ghost.markIfKnown(`a configuration is refused: ${refusals.get(error)}`);
     this.answered?.(done);
+  }
+}
+
+/** The reply to a failed multi has no error in its header. */
+function errorInBody({ kind }: ClientOp, frame: JuteReader): number {
+  if (kind === 'multi') return frame.int() < 0 ? -1 : 0;
+  return kind === 'atomic' ? readMultiError(frame) : 0;
+}
+
+function resultOf({ kind }: ClientOp, frame: JuteReader): Result {
+  switch (kind) {
+    case 'get': {
+      const { data, stat } = ops.getData.response.read(frame);
+      return { value: data === null ? '' : String.fromCharCode(...data), mzxid: Number(stat.mzxid) };
+    }
+    case 'create':
+      return { created: ops.create.response.read(frame).path ?? '' };
+    case 'children':
+      return { children: readChildren(frame) };
+    case 'exists':
+      return { owner: ops.exists.response.read(frame).stat.ephemeralOwner };
+    default:
+      return {};
   }
 }
 
@@ -174,6 +203,12 @@ function opcodeOf(op: ClientOp): number {
       return opcodes.sync;
     case 'close':
       return opcodes.closeSession;
+    case 'children':
+      return opcodes.getChildren;
+    case 'exists':
+    case 'check':
+      return opcodes[op.kind];
+    case 'atomic':
     case 'multi':
       return opcodes.multi;
     case 'reconfig':
@@ -192,11 +227,25 @@ function bodyOf(op: ClientOp): Uint8Array {
     case 'set':
       ops.setData.request.write(w, { path: op.path, data: encodeText(op.value), version: -1 });
       break;
+    case 'check':
     case 'delete':
-      ops.delete.request.write(w, { path: op.path, version: -1 });
+      ops[op.kind].request.write(w, { path: op.path, version: -1 });
       break;
     case 'get':
       ops.getData.request.write(w, { path: op.path, watch: false });
+      break;
+    case 'children':
+      ops.getChildren.request.write(w, op);
+      break;
+    case 'exists':
+      ops.exists.request.write(w, op);
+      break;
+    case 'atomic':
+      for (const part of op.parts) {
+        writeMultiHeader(w, opcodeOf(part), false);
+        w.raw(bodyOf(part));
+      }
+      writeMultiHeader(w, -1, true);
       break;
     case 'sync':
       ops.sync.request.write(w, { path: op.path });

@@ -13,6 +13,9 @@ import { checkReconfiguration } from './reconfig-check.ts';
 const writes = new Set(['create', 'set', 'delete', 'multi', 'reconfig']);
 const isWrite = ({ op }: Done): boolean => writes.has(op.kind);
 
+const partsOf = (done: Done): Done[] =>
+  done.op.kind === 'atomic' ? done.op.parts.map((op) => ({ ...done, op })) : [done];
+
 /** The final value that a path must have. */
 export interface Expected {
   readonly path: string;
@@ -21,7 +24,10 @@ export interface Expected {
 }
 
 export function checkHistories(ghost: Ghost, histories: readonly (readonly Done[])[]): Expected[] {
-  const all = histories.flat().sort((a, b) => a.answeredAt - b.answeredAt);
+  const all = histories
+    .flat()
+    .flatMap(partsOf)
+    .sort((a, b) => a.answeredAt - b.answeredAt);
   const writes = all.filter((done) => isWrite(done) && done.outcome === 'ok');
   checkOrder(ghost, writes);
   for (const done of all) if (done.op.kind === 'get' && done.outcome === 'ok') checkRead(ghost, done);

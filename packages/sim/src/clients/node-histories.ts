@@ -3,6 +3,7 @@
 import { errorCodes } from '@corral/protocol';
 import { twin } from './clients.ts';
 import type { Done } from './clients.ts';
+import { isSequential } from './recipe-client.ts';
 import type { Operation } from '../checkers/linearizability.ts';
 
 type Step = Operation['step'];
@@ -39,6 +40,7 @@ export function nodeHistories(histories: readonly (readonly Done[])[]): Map<stri
     }
   }
   for (const { op } of histories.flat()) if (op.kind === 'create' && op.ephemeral === true) byPath.delete(op.path);
+  for (const path of byPath.keys()) if (isSequential(path)) byPath.delete(path);
   return byPath;
 }
 
@@ -53,7 +55,7 @@ const isThere: Step = (node) => (node === null ? undefined : node);
 /** The effect of a write on a node's value; undefined if its reply says nothing about the node. */
 function stepOfWrite({ op, outcome, error }: Done): Step | undefined {
   if (outcome === 'refused') {
-    if (op.kind === 'multi') return undefined;
+    if (op.kind === 'multi' || op.kind === 'children') return undefined;
     return error === errorCodes.NoNode ? isMissing : error === errorCodes.NodeExists ? isThere : undefined;
   }
   const change = changeOf(op);

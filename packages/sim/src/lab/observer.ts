@@ -7,10 +7,15 @@ import { nameOf } from '../base/addresses.ts';
 import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import type { Done, SimClient } from '../clients/clients.ts';
+import { isSequential } from '../clients/recipe-client.ts';
+import type { RecipeClient } from '../clients/recipe-client.ts';
+import type { Machine } from '../machine/machine.ts';
 import type { SimNode } from '../cluster/node.ts';
 import type { Asked, Stage } from '../scenario/stage.ts';
-import { errorOf, txnSummary } from '../wire/decode.ts';
+import { errorOf, txnSummary, unpadded } from '../wire/decode.ts';
 import type { WirePacket } from '../wire/packet-log.ts';
+import { Ballots } from './ballots.ts';
+import { queuesIn } from './queues.ts';
 import type { LabCell, LabClient, LabNetwork, LabRequest, LabServer, LabState } from './state.ts';
 
 const cellsMax = 16;
@@ -54,6 +59,8 @@ class Proposals {
   readonly places = new Map<string, number>();
   /** Paths of the most recently created nodes, whose values are displayed. */
   readonly paths: string[] = [];
+  /** Paths of all sequential nodes, which are displayed as queues instead. */
+  readonly sequential = new Set<string>();
   readonly #all: Ghost['proposals'];
   readonly #unread: ReturnType<Ghost['proposals']['values']>;
 
@@ -77,7 +84,8 @@ class Proposals {
       });
       this.places.set(hex(zxid), place);
       if (txn.kind !== 'create' || this.paths.includes(txn.path)) continue;
-      if (this.paths.push(txn.path) > pathsMax) this.paths.shift();
+      if (isSequential(txn.path)) this.sequential.add(txn.path);
+      else if (this.paths.push(txn.path) > pathsMax) this.paths.shift();
     }
   }
 
@@ -218,6 +226,9 @@ const tokenOf = (zxid: number | undefined): string | undefined => (zxid === unde
 const stateOf = ({ isStopped, isConnected }: SimClient): LabClient['state'] =>
   isStopped ? 'stopped' : isConnected ? 'connected' : 'connecting';
 
+const recipeOf = (recipe: RecipeClient | undefined): LabClient['recipe'] =>
+  recipe && { state: recipe.state, watched: recipe.watched && unpadded(recipe.watched) };
+
 export class Observer {
   /** Counts the changes of server or client state; playback stops at each of them. */
   changes = 0;
@@ -229,6 +240,8 @@ export class Observer {
   readonly #clients = new Memo<readonly LabClient[]>();
   readonly #store = new Memo<LabState['store']>();
   readonly #decided = new Memo<string>();
+  readonly #queues = new Memo<LabState['queues']>();
+  readonly #ballots = new Ballots();
   #network: LabNetwork | undefined;
 
   constructor(stage: Stage) {
@@ -238,6 +251,7 @@ export class Observer {
   }
 
   delivered(packet: WirePacket): void {
+    this.#ballots.delivered(packet);
     if (catchUps.has(packet.name)) this.#observers[this.#stage.node(packet.to).sid - 1].catchUp = packet;
   }
 
@@ -266,6 +280,8 @@ export class Observer {
       store: this.#store.get([store.length], () =>
         store.slice(-requestsMax).map((write) => ({ ...write, token: hex(write.token) })),
       ),
+      queues: this.#lookAtQueues(),
+      ballots: this.#ballots.look(servers),
       decided: this.#decided.get([lastCommitted], () => hex(lastCommitted)),
       decidedPlace: this.#proposals.placeOf(lastCommitted),
       violation: violation?.message,
@@ -273,11 +289,19 @@ export class Observer {
     };
   }
 
+  #lookAtQueues(): LabState['queues'] {
+    let newest: Machine | undefined;
+    for (const { process } of this.#stage.cluster.nodes.values())
+      if ((process?.machine?.applied ?? 0) > (newest?.applied ?? 0)) newest = process?.machine;
+    return this.#queues.get([newest?.applied], () => queuesIn(newest, this.#proposals.sequential));
+  }
+
   #lookAtClients(): readonly LabClient[] {
-    const { clients, requests } = this.#stage;
+    const { clients, requests, recipes } = this.#stage;
     const keys: unknown[] = [];
     for (const [client, asked] of requests)
       keys.push(stateOf(client), client.server, client.isExpired, asked.length, client.history.length);
+    for (const { state } of recipes.values()) keys.push(state);
     return this.#clients.get(keys, () =>
       [...clients].map(([name, client]) => ({
         name,
@@ -286,6 +310,7 @@ export class Observer {
         hasExpired: client.isExpired,
         token: tokenOf(this.#stage.tokenOf(client)),
         requests: requests.get(client)!.slice(-requestsMax).map(requestOf),
+        recipe: recipeOf(recipes.get(client)),
       })),
     );
   }

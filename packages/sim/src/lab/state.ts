@@ -1,6 +1,7 @@
 // The visible state of a simulated ensemble at one moment. It is plain data, so it can be kept, and sent from a worker to a page.
 // A zxid is written as epoch and counter: `2.5`.
 
+import type { RecipeState } from '../clients/recipe-client.ts';
 import type { Role } from '../machine/machine.ts';
 
 /** A transaction in the history of a server. */
@@ -76,6 +77,23 @@ export interface LabClient {
   readonly token: string | undefined;
   /** The client's most recent requests, oldest first. */
   readonly requests: readonly LabRequest[];
+  /** The client's state in the lock or the work queue, and the lock node that it watches; undefined if it used neither. */
+  readonly recipe: { readonly state: RecipeState; readonly watched: string | undefined } | undefined;
+}
+
+/** Sequential nodes in the order of their numbers. */
+export interface LabQueue {
+  /** The first few nodes, such as `p-0`. `owner` is the client that created the lock node or claimed the item. */
+  readonly first: readonly { readonly name: string; readonly owner: string | undefined }[];
+  readonly length: number;
+}
+
+/** An epoch that a leader has proposed. */
+export interface LabBallot {
+  readonly epoch: number;
+  readonly proposer: string;
+  /** The voters that have promised this epoch, including those that have promised a higher one since. */
+  readonly promised: readonly string[];
 }
 
 export interface LabNetwork {
@@ -97,6 +115,10 @@ export interface LabState {
   readonly network: LabNetwork;
   /** Recent writes to the simulated external store, which checks fencing tokens. */
   readonly store: readonly { readonly client: string; readonly token: string; readonly isAccepted: boolean }[];
+  /** The lock's contenders and the work queue's items, on the running server that has applied the most. */
+  readonly queues: { readonly lock: LabQueue; readonly work: LabQueue };
+  /** The most recent ballots, lowest first. */
+  readonly ballots: readonly LabBallot[];
   /** The last committed zxid, and its position in the history. */
   readonly decided: string;
   readonly decidedPlace: number;

@@ -3,6 +3,7 @@
 
 import type { Role } from '../machine/machine.ts';
 import type { WirePacket } from '../wire/packet-log.ts';
+import { statementsIn } from './limits.ts';
 import { actionOf, weights } from './timeline.ts';
 import type { Flight, Timeline } from './timeline.ts';
 import type { LabState } from './state.ts';
@@ -36,6 +37,8 @@ export interface ViewOptions {
   readonly showsAll?: boolean;
   /** Id of the packet to show in detail. Default: the newest visible packet. */
   readonly inspected?: number | undefined;
+  /** If the run begins with these statements, their packets are hidden once they have run. Default: none. */
+  readonly setup?: string | undefined;
 }
 
 export interface View {
@@ -58,17 +61,18 @@ const instantsMax = 40;
 const packetsMax = 150;
 const bytesMax = 256;
 
-export function viewOf(timeline: Timeline, moment: number, { showsAll = false, inspected }: ViewOptions): View {
+export function viewOf(timeline: Timeline, moment: number, { showsAll = false, inspected, setup }: ViewOptions): View {
   const { moments, flights } = timeline;
   const { state, packets: sent } = moments[moment];
   const least = showsAll ? weights.background : weights.notable;
-  const instants = instantsTo(timeline, moment, least);
+  const hidden = setup === undefined ? -1 : endOfSetup(timeline, setup, moment);
+  const instants = instantsTo(timeline, hidden + 1, moment, least);
   const shown: PacketView[] = [];
   let before = moment;
   while (before > 0 && moments[before].state.now >= instants[0].now) before--;
   for (let id = sent - 1; id >= moments[before].oldest && shown.length < packetsMax; id--) {
     const { packet, weight, end } = flights[id];
-    if (weight < least) continue;
+    if (weight < least || end <= hidden) continue;
     const isRecent = end > moment || (packet.delivered ?? packet.lost!) >= instants[0].now;
     if (isRecent) shown.push(packetAt(flights[id], moment));
   }
@@ -85,6 +89,14 @@ export function viewOf(timeline: Timeline, moment: number, { showsAll = false, i
     packets: shown.reverse(),
     inspected: chosen === undefined ? undefined : inspect(timeline, chosen, moment),
   };
+}
+
+/** The index of the last state that `setup` recorded; -1 if the run up to `moment` does not begin with all of it. */
+function endOfSetup({ passages }: Timeline, setup: string, moment: number): number {
+  const statements = statementsIn(setup);
+  if (statements.length === 0 || statements.some((text, at) => passages.at(at)?.text !== text)) return -1;
+  const { last } = passages[statements.length - 1];
+  return last <= moment ? last : -1;
 }
 
 function packetAt({ packet, end }: Flight, moment: number): PacketView {
@@ -117,7 +129,7 @@ function glanceAt({ servers }: LabState, near: Instant['servers'] | undefined): 
   return near?.every((known, at) => known === glance[at]) === true ? near : glance;
 }
 
-function instantsTo({ moments, passages }: Timeline, last: number, least: number): Instant[] {
+function instantsTo({ moments, passages }: Timeline, first: number, last: number, least: number): Instant[] {
   const instants: (Instant & { actions: Instant['actions'][number][] })[] = [];
   const instantAt = (moment: number): (typeof instants)[number] => {
     const { state } = moments[moment];
@@ -127,7 +139,7 @@ function instantsTo({ moments, passages }: Timeline, last: number, least: number
     return instants.at(-1)!;
   };
   let passage = passages.length - 1;
-  for (let moment = last; moment >= 0 && instants.length < instantsMax; moment--) {
+  for (let moment = last; moment >= first && instants.length < instantsMax; moment--) {
     if (moments[moment].weight >= least) instantAt(moment);
     while (passages[passage].first > moment) passage--;
     const text = passages[passage].first === moment ? actionOf(passages[passage].text) : undefined;
@@ -135,5 +147,6 @@ function instantsTo({ moments, passages }: Timeline, last: number, least: number
     const before = Math.max(moment - 1, 0);
     if (text !== undefined) instantAt(before).actions.unshift({ text, packets: moments[before].packets });
   }
+  if (first > 0 && instants.length < instantsMax) instantAt(first - 1);
   return instants.reverse();
 }

@@ -2,6 +2,7 @@
 
 import { errorCodes, errorName } from '@corral/protocol';
 import type { ClientOp, Done, SimClient } from '../clients/clients.ts';
+import { recipePaths } from '../clients/recipe-client.ts';
 import { changeMembers, replaceMembers } from '../clients/reconfigurations.ts';
 import { sidOfName } from '../base/addresses.ts';
 import { hex } from '../ghost/ghost.ts';
@@ -17,7 +18,7 @@ const who = `( (?<who>@[A-I]|by [a-z][a-z0-9]*))?`;
 /** Regex source for a client operation, without the `@A` or `by s` suffix. */
 const operations =
   `(?<op>put (?<key>${key})=(?<value>[a-zA-Z0-9]+)|create (?<made>${key})(?<ephemeral> ephemeral)?|` +
-  `delete (?<deleted>${key})|get (?<got>${key})(?<linearizable> linearizable)?|lock|` +
+  `delete (?<deleted>${key})|get (?<got>${key})(?<linearizable> linearizable)?|lock|enqueue (?<item>[a-z][a-z0-9]*)|` +
   `reconfig (?<change>add|remove|to|observe) (?<servers>[A-I]+)|sync|close)`;
 
 function opOf(stage: Stage, words: Words): ClientOp {
@@ -32,6 +33,8 @@ function opOf(stage: Stage, words: Words): ClientOp {
     return { kind: 'create', path: pathOf(made), value: '', ...(ephemeral !== undefined && { ephemeral: true }) };
   }
   if (deleted !== undefined) return { kind: 'delete', path: pathOf(deleted) };
+  if (words.item !== undefined)
+    return { kind: 'create', path: `${recipePaths.items}/${words.item}-`, value: '', sequential: true };
   if (op === 'lock')
     return { kind: 'create', path: '/lock', value: words.who?.replace(/^by /, '') ?? '', ephemeral: true };
   if (words.linearizable !== undefined) return { kind: 'sync', path: '/' };
@@ -136,7 +139,7 @@ export const clientCommands: readonly Command[] = [
   },
   {
     usage:
-      'put x=1 | create /e [ephemeral] | delete x | get x [linearizable] | sync | lock | reconfig add|observe|remove|to DE | close [@A | by s]: waits for the answer',
+      'put x=1 | create /e [ephemeral] | delete x | get x [linearizable] | sync | lock | enqueue a | reconfig add|observe|remove|to DE | close [@A | by s]: waits for the answer',
     pattern: exactly(`${operations}${who}`),
     act: (stage, words) => {
       const done = stage.wait(ask(stage, words));
@@ -198,6 +201,8 @@ function putAgain(stage: Stage, words: Words): void {
 export const operationPattern = operations;
 
 function refusal(op: string | undefined, error: number): Unmet {
+  if (error === errorCodes.NoNode && op?.startsWith('enqueue') === true)
+    return new Unmet(`there is no node ${recipePaths.items}: write "create ${recipePaths.items}" first`);
   const advice = error === errorCodes.ReconfigDisabled ? '; boot the ensemble with joiners, or with reconfig=1' : '';
   return new Unmet(`"${op}" was refused with ${errorName(error)}${advice}`);
 }

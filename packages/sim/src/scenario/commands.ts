@@ -3,6 +3,7 @@
 import { exactly } from './command.ts';
 import type { Command, Words } from './command.ts';
 import { clientCommands } from './commands-clients.ts';
+import { recipeCommands } from './commands-recipes.ts';
 import { diskCommands, networkCommands, serverCommands } from './commands-servers.ts';
 import { waitCommands } from './commands-waits.ts';
 import { expectCommands } from './expect.ts';
@@ -29,6 +30,7 @@ const commands: readonly Command[] = [
   ...waitCommands,
   step,
   ...expectCommands,
+  ...recipeCommands,
   ...rogueCommands,
 ];
 

@@ -14,7 +14,7 @@ const within = `( within (?<ms>${time}))?`;
 const pair = `(?<key>[a-z/][a-zA-Z0-9/]*)=(?<value>[a-zA-Z0-9]+)`;
 
 /** Builds an `expect` command, which checks `condition` at once or, with `within`, waits for it. */
-function wanted(
+export function wanted(
   usage: string,
   source: string,
   condition: (stage: Stage, words: Words) => boolean,

@@ -3,6 +3,7 @@
 import { readTxnPayload } from '@corral/core';
 import { SimClient } from '../clients/clients.ts';
 import type { ClientOp, Done } from '../clients/clients.ts';
+import type { RecipeClient } from '../clients/recipe-client.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { nameOf, sidOfName } from '../base/addresses.ts';
@@ -56,6 +57,8 @@ export class Stage {
   readonly asked = new Map<string, Asked>();
   /** The requests of each client, in order. */
   readonly requests = new Map<SimClient, Asked[]>();
+  /** The clients that have used the lock's queue or the work queue. */
+  readonly recipes = new Map<SimClient, RecipeClient>();
   readonly #unanswered = new Map<ClientOp, readonly [Asked, FollowUp | undefined]>();
   /** Writes to a simulated external store, which refuses fencing tokens lower than one that it has seen. */
   readonly store: StoreWrite[] = [];

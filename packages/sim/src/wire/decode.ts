@@ -7,6 +7,7 @@ import {
   JuteReader,
   decodeText,
   errorName,
+  eventTypes,
   opName,
   opcodes,
   ops,
@@ -21,6 +22,7 @@ import {
 } from '@corral/protocol';
 import type { Notification, PacketName, QuorumPacket } from '@corral/protocol';
 import { nameOf } from '../base/addresses.ts';
+import { readChildren, readMultiError } from '../base/replies.ts';
 import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
 
 /**
@@ -58,8 +60,10 @@ const textOf = (data: Uint8Array | null): string =>
 const sessionOf = (id: bigint): string => `0x${BigInt.asUintN(64, id).toString(16)}`;
 export const errorOf = (code: number): string => errorName(code) ?? `error ${code}`;
 const zxidOf = (zxid: number): string => (zxid < 0 ? 'none' : hex(zxid));
+/** Drops the leading zeros of a sequence number: `p-1` for `p-0000000001`. */
+export const unpadded = (name: string): string => name.replace(/-0+(?=\d+$)/, '-');
 /** Drops the leading slash, because scenarios write `x` for `/x`. */
-const keyOf = (path: string | null): string => shortened(path?.slice(1) ?? '');
+const keyOf = (path: string | null): string => shortened(unpadded(path?.slice(1) ?? ''));
 const pairOf = (path: string | null, data: Uint8Array | null): string =>
   data === null || data.length === 0 ? keyOf(path) : `${keyOf(path)}=${textOf(data)}`;
 
@@ -74,6 +78,11 @@ export function txnSummary(txn: Txn): string {
       return `delete ${keyOf(txn.path)}`;
     case 'error':
       return errorOf(txn.code);
+    case 'multi': {
+      // In a failed multi, the parts before the one that failed have the error code 0.
+      const first = txn.parts.find((part) => part.kind !== 'error' || part.code !== 0);
+      return first === undefined ? txn.kind : txnSummary(first);
+    }
     default:
       return txn.kind;
   }
@@ -94,6 +103,7 @@ function transaction(payload: Uint8Array): Content {
   if (txn.kind === 'create') fields.ephemeral = `${txn.ephemeral}`;
   if (txn.kind === 'createSession') fields.timeoutMs = `${txn.timeoutMs}`;
   if (txn.kind === 'closeSession') fields.ephemerals = shortened(txn.paths?.join(' ') ?? '');
+  if (txn.kind === 'multi') fields.parts = txn.parts.map(txnSummary).join(', ');
   if (txn.kind === 'error') fields.error = errorOf(txn.code);
   return { summary: `${hex(header.zxid)} ${txnSummary(txn)}`, fields };
 }
@@ -196,9 +206,21 @@ function operation(opcode: number, body: JuteReader): Omit<Decoded, 'phase'> {
     const { path, data } = name === 'create' ? ops.create.request.read(body) : ops.setData.request.read(body);
     return { name, summary: pairOf(path, data), fields: { path: shortened(path ?? ''), data: textOf(data) } };
   }
-  if (name !== 'getData' && name !== 'delete') return { name, ...bare() };
+  if (!['getData', 'getChildren', 'exists', 'delete'].includes(name)) return { name, ...bare() };
   const path = body.text();
-  return { name, summary: keyOf(path), fields: { path: shortened(path ?? '') } };
+  const watch = name !== 'delete' && body.bool() ? ' +watch' : '';
+  return { name, summary: keyOf(path) + watch, fields: { path: shortened(path ?? '') } };
+}
+
+function watchEvent(body: JuteReader): Decoded {
+  const { type, path } = records.watcherEvent.read(body);
+  const [event] = Object.entries(eventTypes).find(([, code]) => code === type) ?? [`${type}`];
+  return {
+    name: 'event',
+    phase: 'request',
+    summary: `${event} ${keyOf(path)}`,
+    fields: { event, path: shortened(path ?? '') },
+  };
 }
 
 /** Decodes both directions of a client connection, because a reply's format depends on its request. */
@@ -231,13 +253,18 @@ export class ClientDecoder {
       const fields = { timeoutMs: `${timeOut}`, session: sessionOf(sessionId) };
       return { name: 'reply', phase: 'request', summary: sessionId === 0n ? 'SessionExpired' : 'session', fields };
     }
-    const [xid, zxid, error] = [frame.int(), frame.longNumber(), frame.int()];
+    const [xid, zxid, code] = [frame.int(), frame.longNumber(), frame.int()];
+    if (xid === xids.watchEvent) return watchEvent(frame);
+    const opcode = this.#opcodes.get(xid);
+    const error = code === 0 && opcode === opcodes.multi ? readMultiError(frame) : code;
     const fields: Record<string, string> = {
       xid: `${xid}`,
       zxid: zxidOf(zxid),
       result: error === 0 ? 'ok' : errorOf(error),
     };
-    if (error === 0 && this.#opcodes.get(xid) === opcodes.getData) fields.data = textOf(frame.buffer());
+    if (error === 0 && opcode === opcodes.getData) fields.data = textOf(frame.buffer());
+    if (error === 0 && opcode === opcodes.getChildren)
+      fields.result = `[${shortened(readChildren(frame).map(unpadded).join(' '))}]`;
     this.#opcodes.delete(xid);
     const summary = Object.hasOwn(fields, 'data') ? `"${fields.data}"` : fields.result;
     return { name: 'reply', phase: xid === xids.ping ? 'heartbeat' : 'request', summary, fields };
