@@ -10,6 +10,7 @@ import { assert, expect } from 'vitest';
 import { corral, root, store } from '../harness/places.ts';
 import { run } from '../harness/process.ts';
 import { open, test } from './fixtures.ts';
+import { expectOneScreen, finishLesson } from './lessons.ts';
 import type { Tab } from './tab.ts';
 
 const built = join(root, 'packages', 'console', 'dist');
@@ -24,40 +25,38 @@ async function addressOf({ page }: Tab): Promise<string> {
   return page.url();
 }
 
-/** Presses the lesson's button until the conclusion, and skips each animation. */
-async function finishLesson({ page }: Tab): Promise<void> {
-  const steps = await page.locator('.progress i').count();
-  for (let step = 0; step < steps; step++) {
-    await page.locator('.proceed.primary').dispatchEvent('click');
-    // A short step may be over before it can be skipped.
-    await page
-      .locator('.lesson')
-      .evaluate((card) => card.querySelector<HTMLElement>('.proceed:not(.primary)')?.click());
-    await page.locator(`.lesson[data-step="${step + 1}"]`).waitFor();
-  }
-  expect(await page.getByRole('alert').allInnerTexts()).toEqual([]);
-}
-
-test('every lesson plays to its end, with the trace hash of Node', async () => {
-  const tab = await open('explorer?lesson=majority');
+test('it opens on its first lesson; each plays to its end on one screen, with the trace hash of Node', async () => {
+  const tab = await open('explorer');
+  await tab.sees('Lesson 1 of');
+  expect(await tab.page.getByText(/^(Seed|Clock|Disk|One event)$/).count()).toEqual(0);
   const ids = await tab.page
     .locator('.chooser option:not([value=""])')
     .evaluateAll((all) => all.map((option) => option.getAttribute('value')!));
-  expect(ids.length).toEqual(12);
+  expect(ids.length).toEqual(14);
   const traces = new Set<string>();
   for (const id of ids) {
-    await finishLesson(tab);
+    await finishLesson(tab, expectOneScreen);
     const address = await addressOf(tab);
     assert(address.includes(`lesson=${id}&`), `${address} is not the lesson ${id}`);
     const { trace, failure } = runScenario(`# ${id}\n${scenarioIn(address)!}`);
     expect([await traceOf(tab), failure], id).toEqual([trace, undefined]);
     traces.add(trace);
     await tab.screenshot(`explorer-lesson-${id}`);
-    if (id === 'fencing') await tab.accessible();
+    if (['fencing', 'lock-queue', 'paxos'].includes(id)) await tab.accessible();
     await tab.page.locator('.proceed').click();
     await tab.page.locator('.lesson[data-step="0"], .chooser form').waitFor();
   }
   expect(traces.size).toEqual(ids.length);
+});
+
+test('the Paxos lesson draws promises and ballots', async () => {
+  const tab = await open('explorer?lesson=paxos&step=3');
+  const textsOf = (selector: string) => tab.page.locator(selector).allTextContents();
+  expect(await textsOf('.promised')).toEqual(['promised 3', 'promised 2', 'promised 3']);
+  expect((await textsOf('.ballot')).map((text) => text.split(' ').at(-1))).toEqual(['outbid', 'outbid', 'majority']);
+  await tab.page.getByRole('button', { name: 'A fair lock' }).click();
+  await tab.sees('Lock queue');
+  await expectOneScreen(tab);
 });
 
 test('the keyboard is enough to act, step, inspect and rewind; the terminal replays the link', async () => {
@@ -66,7 +65,8 @@ test('the keyboard is enough to act, step, inspect and rewind; the terminal repl
   const press = (name: string) => tab.button(name).press('Enter');
   const start = await traceOf(tab);
   await press('Write x=1');
-  await tab.sees('put x=1 → waiting');
+  await tab.sees('writes x=1 → waiting');
+  await page.getByLabel('More controls').press(' ');
   await press('Until a commit');
   await tab.sees('commit line 1.2');
   await page.getByRole('listbox').press('End');
@@ -95,6 +95,7 @@ test('the keyboard is enough to act, step, inspect and rewind; the terminal repl
 
 test('a lost fsync freezes the run, and a step back thaws it', async () => {
   const tab = await open('explorer?scenario=boot+A+B+C;settle;connect+@A');
+  await tab.page.getByLabel('More controls').check();
   await tab.button('Lose fsync').click();
   await tab.button('Write x=1').click();
   await tab.page.getByLabel('Speed').selectOption('16');

@@ -10,6 +10,7 @@ import { beforeAll } from 'vitest';
 import { root, store } from '../harness/places.ts';
 import { open, test } from './fixtures.ts';
 import type { OpenOptions } from './fixtures.ts';
+import { expectOneScreen } from './lessons.ts';
 import { screenshots } from './tab.ts';
 import type { Tab } from './tab.ts';
 
@@ -117,14 +118,14 @@ test('a page starts its lesson in place, and leads to the same lesson on its own
   const tab = await openPage('docs/guide/concepts/write-path.zh-CN.html');
   const card = tab.page.locator('[data-lesson="write"]');
   await card.getByRole('button').click();
-  await card.getByText('UPTODATE').first().waitFor({ state: 'attached' });
-  await card.evaluate((shown) => shown.scrollIntoView());
+  await card.getByText('提交线 1.1').waitFor();
+  await expectOneScreen(tab);
   await tab.accessible();
   await picture(tab, 'site-lesson');
   await card.getByRole('link', { name: '在单独的页面打开' }).click();
   await tab.page.getByRole('link', { name: 'English' }).click();
   await tab.sees('Consensus explorer', 'h1');
-  await tab.page.getByText('UPTODATE').first().waitFor({ state: 'attached' });
+  await tab.sees('commit line 1.1');
   const lessons = tab.page.locator('#site-explorer select').first();
   await lessons.locator('option:checked[value="write"]').waitFor({ state: 'attached' });
   await tab.accessible();
@@ -140,6 +141,20 @@ test('a page starts its lesson in place, and leads to the same lesson on its own
     'each lesson is in a page, and each in a page exists',
   );
 });
+
+test.for(['explorer.html', 'explorer.zh-CN.html'])(
+  '%s opens on the first lesson, and each fits the window',
+  async (name) => {
+    const tab = await openPage(name);
+    const options = tab.page.locator('.chooser option:not([value=""])');
+    await options.first().and(tab.page.locator(':checked')).waitFor({ state: 'attached' });
+    for (const option of await options.all()) {
+      await tab.page.goto(`${urlOf(name)}#lesson=${(await option.getAttribute('value'))!}&step=9`);
+      await tab.page.waitForURL(/scenario=/, { waitUntil: 'commit' });
+      await expectOneScreen(tab);
+    }
+  },
+);
 
 test('pages are accessible when light and when dark, and the choice lasts', async () => {
   const tab = await openPage('index.html');

@@ -8,7 +8,10 @@ import { standingOf } from './words.ts';
 
 type Button = readonly [label: string, statements: string, isPossible?: boolean];
 
-function buttonsFor(server: LabServer, { scenario, state }: View): [group: string, buttons: Button[]][] {
+/** A group's first `basic` buttons are always shown, and the rest only with "More controls". */
+type Group = readonly [name: string, buttons: Button[], basic: number];
+
+function buttonsFor(server: LabServer, { scenario, state }: View): Group[] {
   const { name, role, isPaused, disk, clockSpeed } = server;
   const isUp = role !== undefined;
   const others = state.servers
@@ -35,9 +38,9 @@ function buttonsFor(server: LabServer, { scenario, state }: View): [group: strin
   ];
   const network: Button[] = [
     [t.isolate, `cut ${name}|${others}`, others !== ''],
+    [t.healAll, 'heal'],
     [t.loseOutgoing, `cut ${name}>${others}`, others !== ''],
     [t.loseIncoming, `cut ${others}>${name}`, others !== ''],
-    [t.healAll, 'heal'],
   ];
   const disks: Button[] = [
     disk === 'sound' ? [t.slowDisk, `disk ${name} slow 100ms`] : [t.repair, `disk ${name} ${repairs[disk]}`],
@@ -50,11 +53,11 @@ function buttonsFor(server: LabServer, { scenario, state }: View): [group: strin
     [t.jump, `clock ${name} +3600s`],
   ];
   return [
-    [t.client, client],
-    [t.process, process],
-    [t.network, network],
-    [t.disk, disks],
-    [t.clock, clock],
+    [t.client, client, 2],
+    [t.process, process, 1],
+    [t.network, network, 2],
+    [t.disk, disks, 0],
+    [t.clock, clock, 0],
   ];
 }
 
@@ -63,6 +66,7 @@ const repairs = { slow: 'slow 1ms', stuck: 'goes on', lying: 'whole', failing: '
 export function Actions({ run, view }: { readonly run: Run; readonly view: View }) {
   const { servers, violation } = view.state;
   const server = servers.find(({ name }) => name === run.server.value) ?? servers[0];
+  const showsMore = run.showsMore.value;
   const button = ([label, statements, isPossible = true]: Button) => (
     <button
       title={statements}
@@ -87,12 +91,33 @@ export function Actions({ run, view }: { readonly run: Run; readonly view: View 
           </button>
         ))}
       </div>
-      {buttonsFor(server, view).map(([group, buttons]) => (
-        <div role="group" aria-label={group}>
-          <span>{group}</span>
-          {buttons.map(button)}
-        </div>
-      ))}
+      {buttonsFor(server, view)
+        .filter(([, , basic]) => showsMore || basic > 0)
+        .map(([group, buttons, basic]) => (
+          <div key={group} role="group" aria-label={group}>
+            {showsMore && <span>{group}</span>}
+            {(showsMore ? buttons : buttons.slice(0, basic)).map(button)}
+          </div>
+        ))}
+      {showsMore && <Goals run={run} />}
+      <label>
+        <input type="checkbox" checked={showsMore} onChange={() => (run.showsMore.value = !showsMore)} />
+        {t.more}
+      </label>
     </section>
+  );
+}
+
+function Goals({ run }: { readonly run: Run }) {
+  return (
+    <div role="group" aria-label={t.until}>
+      <button onClick={() => void run.advance('event')}>{t.oneEvent}</button>
+      <span>{t.until}</span>
+      {(['leader', 'commit', 'quiet'] as const).map((goal) => (
+        <button key={goal} aria-label={`${t.until} ${t[goal]}`} onClick={() => void run.advance(goal)}>
+          {t[goal]}
+        </button>
+      ))}
+    </div>
   );
 }

@@ -141,6 +141,7 @@ export class Course {
 
   #place(lesson: Lesson | undefined, step: number): void {
     this.#turn++;
+    this.#run.setup = lesson?.start;
     batch(() => {
       this.lesson.value = lesson;
       this.step.value = step;

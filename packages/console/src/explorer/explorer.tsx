@@ -7,9 +7,11 @@ import { invariants, problems, t } from '../strings/explorer.ts';
 import { Safe } from '../ui/safe.tsx';
 import { Actions } from './actions.tsx';
 import { Course } from './course.ts';
-import { Chooser, LessonCard } from './guide.tsx';
+import { Diagrams } from './diagrams.tsx';
+import { Chooser, Contents, LessonCard } from './guide.tsx';
 import { Caption, Inspector } from './inspector.tsx';
 import { Lanes } from './lanes.tsx';
+import type { Lesson } from './lessons/lesson.ts';
 import { Logs } from './logs.tsx';
 import { Clients, Invariants, Servers } from './panels.tsx';
 import { Ring } from './ring.tsx';
@@ -43,19 +45,27 @@ export function Explorer({ createWorker, lesson: first, prefix, children }: Expl
   const url = prefix === undefined ? undefined : location.href.split('#')[0] + prefix + course.query;
   return (
     <div class="explorer">
-      <Chooser course={course}>{children}</Chooser>
-      {view && (lesson ? <LessonCard course={course} lesson={lesson} /> : <Actions run={run} view={view} />)}
       <Alerts run={run} />
-      {view === undefined && run.problem.value === undefined && (
-        <p class="muted" aria-busy="true">
-          {t.starting}
-        </p>
-      )}
+      <div class="screen">
+        <Chooser course={course} hasSeed={run.showsMore.value}>
+          {children}
+        </Chooser>
+        {view && (lesson ? <LessonCard course={course} lesson={lesson} /> : <Actions run={run} view={view} />)}
+        {view === undefined && run.problem.value === undefined && (
+          <p class="muted" aria-busy="true">
+            {t.starting}
+          </p>
+        )}
+        {view && <Pictures run={run} view={view} diagram={lesson?.diagram} />}
+      </div>
       {view && (
         <>
-          <Transport run={run} view={view} />
-          <Pictures run={run} view={view} />
           {lesson && <Actions run={run} view={view} />}
+          <div class="pair">
+            <Clients run={run} state={view.state} />
+            <Inspector run={run} view={view} />
+          </div>
+          <Contents course={course} />
           <Servers state={view.state} />
           <div class="pair">
             <Invariants state={view.state} />
@@ -97,29 +107,34 @@ function Alerts({ run }: { readonly run: Run }) {
   );
 }
 
-function Pictures({ run, view }: { readonly run: Run; readonly view: View }) {
+interface PicturesProps {
+  readonly run: Run;
+  readonly view: View;
+  readonly diagram: Lesson['diagram'];
+}
+
+function Pictures({ run, view, diagram }: PicturesProps) {
   return (
-    <div class="pair">
+    <div class="pair pictures">
+      <section class="card">
+        <div class="title">
+          <h2 title={t.ringHint}>{t.ensemble}</h2>
+          {view.state.violation === undefined && <span class="badge good">{`✓ ${t.allHold}`}</span>}
+        </div>
+        <Ring run={run} view={view} hasBallots={diagram === 'ballots'} />
+        <Diagrams state={view.state} diagram={diagram} />
+        <div class="title">
+          <h2>{t.logs}</h2>
+          {(['writing', 'accepted', 'applied'] as const).map((state) => (
+            <span key={state} class={`swatch ${state}`}>
+              {t[state]}
+            </span>
+          ))}
+        </div>
+        <Logs state={view.state} />
+      </section>
       <div class="column">
-        <section class="card">
-          <div class="title">
-            <h2 title={t.ringHint}>{t.ensemble}</h2>
-            {view.state.violation === undefined && <span class="badge good">{`✓ ${t.allHold}`}</span>}
-          </div>
-          <Ring run={run} view={view} />
-          <div class="title">
-            <h2>{t.logs}</h2>
-            {(['writing', 'accepted', 'applied'] as const).map((state) => (
-              <span key={state} class={`swatch ${state}`}>
-                {t[state]}
-              </span>
-            ))}
-          </div>
-          <Logs state={view.state} />
-        </section>
-        <Clients run={run} state={view.state} />
-      </div>
-      <div class="column">
+        <Transport run={run} view={view} />
         <section class="card">
           <div class="title">
             <h2>{t.packets}</h2>
@@ -135,7 +150,6 @@ function Pictures({ run, view }: { readonly run: Run; readonly view: View }) {
           <Lanes run={run} view={view} />
           <Caption packet={view.inspected} />
         </section>
-        <Inspector run={run} view={view} />
       </div>
     </div>
   );

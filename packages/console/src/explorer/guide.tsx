@@ -9,7 +9,13 @@ import type { Lesson } from './lessons/lesson.ts';
 import { lessons } from './lessons/lessons.ts';
 import { say } from './words.ts';
 
-export function Chooser({ course, children }: { readonly course: Course; readonly children: ComponentChildren }) {
+interface ChooserProps {
+  readonly course: Course;
+  readonly hasSeed: boolean;
+  readonly children: ComponentChildren;
+}
+
+export function Chooser({ course, hasSeed, children }: ChooserProps) {
   const choose = (id: string) => {
     const lesson = lessons.find((each) => each.id === id);
     void (lesson ? course.open(lesson) : course.playFreely());
@@ -20,18 +26,49 @@ export function Chooser({ course, children }: { readonly course: Course; readonl
       <label class="choice">
         {t.lesson}
         <select value={course.lesson.value?.id ?? ''} onChange={(event) => choose(event.currentTarget.value)}>
-          <option value="">{t.freePlay}</option>
           {lessons.map(({ id, title }, at) => (
             <option key={id} value={id}>{`${at + 1}. ${say(title)}`}</option>
           ))}
+          <option value="">{t.freePlay}</option>
         </select>
       </label>
-      {course.lesson.value === undefined && <NewEnsemble course={course} />}
+      {course.lesson.value === undefined ? (
+        <NewEnsemble course={course} hasSeed={hasSeed} />
+      ) : (
+        <p class="muted">{t.hint}</p>
+      )}
     </div>
   );
 }
 
-function NewEnsemble({ course }: { readonly course: Course }) {
+/** Every lesson by its title. Choosing one moves the focus to the lesson selector, at the top of the explorer. */
+export function Contents({ course }: { readonly course: Course }) {
+  const entry = (label: string, lesson?: Lesson) => (
+    <button
+      class="quiet"
+      aria-current={lesson === course.lesson.value}
+      onClick={({ currentTarget }) => {
+        const explorer = currentTarget.closest('.explorer')!;
+        explorer.querySelector('select')!.focus();
+        explorer.scrollIntoView();
+        void (lesson ? course.open(lesson) : course.playFreely());
+      }}
+    >
+      {label}
+    </button>
+  );
+  return (
+    <section class="card contents">
+      <h2>{t.lessons}</h2>
+      <div>
+        {lessons.map((lesson, at) => entry(`${at + 1}. ${say(lesson.title)}`, lesson))}
+        {entry(t.freePlay)}
+      </div>
+    </section>
+  );
+}
+
+function NewEnsemble({ course, hasSeed }: Omit<ChooserProps, 'children'>) {
   const [ensemble, setEnsemble] = useState(usualEnsemble);
   const field = (name: keyof Ensemble, min: number, max: number) => (
     <label title={name === 'seed' ? t.seedHint : undefined}>
@@ -54,7 +91,7 @@ function NewEnsemble({ course }: { readonly course: Course }) {
     <form onSubmit={onSubmit}>
       {field('voters', 1, 7)}
       {field('observers', 0, 2)}
-      {field('seed', 0, 999_999)}
+      {(hasSeed || ensemble.seed !== usualEnsemble.seed) && field('seed', 0, 999_999)}
       <button>{t.startOver}</button>
     </form>
   );
@@ -81,6 +118,7 @@ export function LessonCard({ course, lesson }: { readonly course: Course; readon
             <i class={at < done ? 'done' : at === done ? 'now' : ''} />
           ))}
           {step ? t.stepOf(done + 1, lesson.steps.length) : t.conclusion}
+          {` · ${t.lessonOf(lessons.indexOf(lesson) + 1, lessons.length)}`}
         </div>
         <p>
           <Prose text={say(step?.text ?? lesson.close)} />

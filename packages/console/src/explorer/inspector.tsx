@@ -20,8 +20,7 @@ export function Caption({ packet }: { readonly packet: InspectedPacket | undefin
         ))}
       </div>
       <p>
-        {packet && <code>{`${packet.from} → ${packet.to} ${packet.name}`}</code>}{' '}
-        {packet ? meaningOf(packet) : t.noPacket}
+        {packet && <code>{`${packet.from} → ${packet.to} ${packet.name}`}</code>} {packet && meaningOf(packet)}
       </p>
     </div>
   );

@@ -8,6 +8,7 @@ import { visible } from '../ui/safe.tsx';
 import { useSize } from '../ui/size.ts';
 import { layOutLanes } from './lane-layout.ts';
 import type { Arrow, LaneLayout } from './lane-layout.ts';
+import { narrate } from './narration.ts';
 import type { Run } from './run.ts';
 import { labelOf, standingOf, timeOf } from './words.ts';
 
@@ -69,6 +70,7 @@ export function Lanes({ run, view }: { readonly run: Run; readonly view: View })
           ))}
         </svg>
       </div>
+      {view.packets.length + layout.actions.length === 0 && <p class="muted">{t.packetsHint}</p>}
     </div>
   );
 }
@@ -149,7 +151,8 @@ function Background({ layout, names, servers, xOf, size: { width, height } }: Ba
         <g class="action">
           <rect x={gutter} y={y - 10} width={Math.max(0, width - gutter - 4)} height={20} rx={5} />
           <text x={gutter + 8} y={y + 4}>
-            {visible(text)}
+            <title>{visible(text)}</title>
+            {visible(narrate(text))}
           </text>
         </g>
       ))}

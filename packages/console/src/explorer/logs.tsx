@@ -6,23 +6,23 @@ import { useRef } from 'preact/hooks';
 import { t } from '../strings/explorer.ts';
 import { visible } from '../ui/safe.tsx';
 import { useSize } from '../ui/size.ts';
-import { standingOf } from './words.ts';
+import { colorOf, standingOf } from './words.ts';
 
 const left = 30;
 const cellWidth = 58;
-const rowHeight = 38;
+const rowHeight = 36;
 /** The simulator reports at most this many log entries per server. */
 const columnsMax = 16;
-const colors = 6;
 const shortNames = new Map([
   ['createSession', 'session'],
   ['closeSession', 'close'],
+  ['NodeExists', 'exists'],
 ]);
 
 export function Logs({ state: { servers, decidedPlace, decided } }: { readonly state: LabState }) {
   const box = useRef<HTMLDivElement>(null);
   const { width } = useSize(box);
-  const columns = Math.max(2, Math.min(columnsMax, Math.floor((width - left - 56) / cellWidth)));
+  const columns = Math.max(2, Math.min(columnsMax, Math.floor((width - left - 50) / cellWidth)));
   const last = Math.max(decidedPlace, ...servers.map(({ log }) => log.at(-1)?.place ?? 0));
   const hidden = Math.max(0, last - columns);
   /** The x coordinate of the right edge of the cell at log position `place`. */
@@ -117,10 +117,9 @@ function Cell({
   readonly cell: LabCell;
   readonly x: number;
 }) {
-  const text = visible(shortNames.get(summary) ?? summary);
-  const style = { '--epoch': `var(--series-${((epoch - 1) % colors) + 1})` };
+  const text = visible(shortNames.get(summary) ?? summary.replace(/^delete /, '−').replace(/\w+\//g, ''));
   return (
-    <g class={`cell ${state} ${isInSnapshot ? 'faded' : ''}`} transform={`translate(${x} 2)`} style={style}>
+    <g class={`cell ${state} ${isInSnapshot ? 'faded' : ''}`} transform={`translate(${x} 2)`} style={colorOf(epoch)}>
       <title>{`${zxid} ${visible(summary)}: ${t[state]}`}</title>
       <rect width={cellWidth - 6} height={30} rx={5} />
       <text class="zxid" x={cellWidth / 2 - 3} y={13}>

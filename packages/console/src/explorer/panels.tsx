@@ -1,8 +1,9 @@
 // The explorer's panels: servers with their epochs and votes, clients with their responses, and the invariants.
 
 import type { LabClient, LabState } from '@corral/sim';
-import { invariants, roles, t } from '../strings/explorer.ts';
+import { invariants, recipeStates, roles, t } from '../strings/explorer.ts';
 import { Safe } from '../ui/safe.tsx';
+import { narrateRequest } from './narration.ts';
 import type { Run } from './run.ts';
 import { answerOf, invariantOf, remarksOn, standingOf, tones } from './words.ts';
 import type { Invariant } from './words.ts';
@@ -67,13 +68,15 @@ export function Clients({ run, state: { clients, store } }: { readonly run: Run;
 }
 
 function Client({ run, client }: { readonly run: Run; readonly client: LabClient }) {
-  const { name, server, state, hasExpired, token, requests } = client;
+  const { name, server, state, hasExpired, token, requests, recipe } = client;
   const facts = [
     state === 'connected' ? t.connectedTo(server!) : t[state],
     hasExpired && t.expired,
     token && t.token(token),
+    recipe && recipeStates[recipe.state],
   ];
   const toggle = state === 'stopped' ? `again ${name} @${server ?? 'A'}` : `stop ${name}`;
+  const finish = recipe?.state === 'holding' ? 'unlock' : recipe?.state === 'working' ? 'ack' : undefined;
   const write = `store ${name.startsWith('@') ? name : `by ${name}`}`;
   return (
     <div class="row" role="group" aria-label={`${t.client} ${name}`}>
@@ -81,10 +84,15 @@ function Client({ run, client }: { readonly run: Run; readonly client: LabClient
       <span class="muted">{facts.filter(Boolean).join(' · ')}</span>
       {requests.map((request) => (
         <span class={`badge ${tones[request.outcome]}`}>
-          <Safe text={`${request.text} → ${answerOf(request)}`} max={60} />
+          <Safe text={`${narrateRequest(request.text)} → ${answerOf(request)}`} max={60} />
         </span>
       ))}
       <span class="grow" />
+      {finish && state === 'connected' && (
+        <button class="quiet" title={`${finish} by ${name}`} onClick={() => void run.act(`${finish} by ${name}`)}>
+          {t[finish]}
+        </button>
+      )}
       {token !== undefined && (
         <button class="quiet" title={write} onClick={() => void run.act(write)}>
           {t.writeToStore}

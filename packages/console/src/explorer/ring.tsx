@@ -1,11 +1,11 @@
 // The ensemble as a ring: servers, their clients, the links between them, and the packets on those links.
 
 import type { LabClient, LabServer, LabState, PacketView, View } from '@corral/sim';
-import { roles, t } from '../strings/explorer.ts';
+import { recipeStates, roles, t } from '../strings/explorer.ts';
 import { visible } from '../ui/safe.tsx';
 import { flightMs } from './run.ts';
 import type { Run } from './run.ts';
-import { answerOf, remarksOn, standingOf, tones } from './words.ts';
+import { answerOf, colorOf, recipeTones, remarksOn, standingOf, tones } from './words.ts';
 
 interface Point {
   readonly x: number;
@@ -20,7 +20,7 @@ const spacing = 12;
 const queueMax = 4;
 
 /** Computes the coordinates of every server and client in the diagram, and the diagram's height. */
-function layOut(servers: readonly LabServer[], clients: readonly LabClient[]) {
+function layOut(servers: readonly LabServer[], clients: readonly LabClient[], hasBallots: boolean) {
   const count = servers.length;
   const [across, down] = count <= 3 ? [128, 84] : count <= 5 ? [134, 80] : [140, 128];
   const places = new Map<string, Point>();
@@ -39,7 +39,9 @@ function layOut(servers: readonly LabServer[], clients: readonly LabClient[]) {
     const side = x < width / 2 - 1 ? -1 : 1;
     // The server at the top has captions on both sides below it, so its clients sit higher and further out.
     const [reach, lift] = Math.abs(x - width / 2) < 1 && y < height / 2 ? [122, count > 3 ? 24 : 0] : [76, 0];
-    places.set(name, { x: x + side * reach, y: y - lift + [0, 40, -40, 80][seat % 4] });
+    // A server at the side shows its promise where its first client would be.
+    const offsets = hasBallots && y > height / 2 ? [-40, -80] : [0, 40, -40, 80];
+    places.set(name, { x: x + side * reach, y: y - lift + offsets[seat % offsets.length] });
   }
   return { places, height };
 }
@@ -52,31 +54,41 @@ function along(from: Point, to: Point, part: number, back = 0, aside = 0): Point
   return { x: from.x + dx * way - dy * aside, y: from.y + dy * way + dx * aside };
 }
 
-export function Ring({ run, view }: { readonly run: Run; readonly view: View }) {
+interface RingProps {
+  readonly run: Run;
+  readonly view: View;
+  /** If true, each server shows its Paxos role and the ballot that it has promised. */
+  readonly hasBallots: boolean;
+}
+
+export function Ring({ run, view, hasBallots }: RingProps) {
   const { servers, clients, network, store } = view.state;
-  const { places, height } = layOut(servers, clients);
+  const { places, height } = layOut(servers, clients, hasBallots);
   const pairs = servers.flatMap((one, at) => servers.slice(at + 1).map((other) => [one, other] as const));
   const style = { '--flight': `${flightMs / run.speed.value}ms` };
   return (
-    <svg class="ring" viewBox={`0 0 ${width} ${height}`} role="group" aria-label={t.ensemble} style={style}>
-      {pairs.map(([one, other]) => (
-        <Link key={one.name + other.name} ends={[one, other]} places={places} cuts={network.cuts} run={run} />
-      ))}
-      {clients.map((client) => (
-        <Client key={client.name} client={client} places={places} />
-      ))}
-      {store.length > 0 && <Store write={store.at(-1)!} y={height / 2 + 22} />}
-      <Packets view={view} places={places} run={run} />
-      {servers.map((server) => (
-        <Server
-          key={server.name}
-          server={server}
-          at={places.get(server.name)!}
-          isAbove={places.get(server.name)!.y < height / 2 - 10}
-          run={run}
-        />
-      ))}
-    </svg>
+    <div class="ring-box" style={{ '--height': `${height}px` }}>
+      <svg class="ring" viewBox={`0 0 ${width} ${height}`} role="group" aria-label={t.ensemble} style={style}>
+        {pairs.map(([one, other]) => (
+          <Link key={one.name + other.name} ends={[one, other]} places={places} cuts={network.cuts} run={run} />
+        ))}
+        {clients.map((client) => (
+          <Client key={client.name} client={client} places={places} />
+        ))}
+        {store.length > 0 && <Store write={store.at(-1)!} y={height / 2 + 22} />}
+        <Packets view={view} places={places} run={run} />
+        {servers.map((server) => (
+          <Server
+            key={server.name}
+            server={server}
+            at={places.get(server.name)!}
+            hasBallot={hasBallots}
+            isAbove={places.get(server.name)!.y < height / 2 - 10}
+            run={run}
+          />
+        ))}
+      </svg>
+    </div>
   );
 }
 
@@ -110,7 +122,7 @@ function Link({ ends, places, cuts, run }: LinkProps) {
       <path class="hit" d={line} />
       <path class="wire" d={line} />
       {(forth || back) && (
-        <g transform={`translate(${middle.x} ${middle.y}) rotate(${degrees})`}>
+        <g transform={`translate(${middle.x} ${middle.y}) rotate(${forth && back ? 0 : degrees})`}>
           <circle r={9} />
           <path class="sign" d={forth && back ? 'M-4-4l8 8M-4 4l8-8' : 'M-6 0h7M-2-3l3 3-3 3M4-5v10'} />
         </g>
@@ -119,11 +131,19 @@ function Link({ ends, places, cuts, run }: LinkProps) {
   );
 }
 
-function Client({ client: { name, server, state, requests }, places }: Placed & { readonly client: LabClient }) {
+function Client({
+  client: { name, server, state, requests, recipe },
+  places,
+}: Placed & { readonly client: LabClient }) {
   const { x, y } = places.get(name)!;
   const host = state === 'connected' && places.get(server!)!;
   const last = requests.at(-1);
-  const answer = last && visible(answerOf(last)).slice(0, 16);
+  const tone = recipe ? (state === 'stopped' ? 'bad' : recipeTones[recipe.state]) : last && tones[last.outcome];
+  const answer = recipe
+    ? state === 'stopped'
+      ? t.stopped
+      : recipeStates[recipe.state]
+    : last && visible(answerOf(last)).slice(0, 16);
   // Half the width of the response label above the client, to keep the label off the server and the edge.
   const half = 3.4 * (answer?.length ?? 0);
   return (
@@ -133,8 +153,8 @@ function Client({ client: { name, server, state, requests }, places }: Placed & 
       <text class="label" x={x} y={y + 4}>
         {name.slice(0, 4)}
       </text>
-      {last && (
-        <text class={`answer ${tones[last.outcome]}`} x={Math.max(half - 8, Math.min(x, width + 8 - half))} y={y - 16}>
+      {tone && (
+        <text class={`answer ${tone}`} x={Math.max(half - 8, Math.min(x, width + 8 - half))} y={y - 16}>
           {answer}
         </text>
       )}
@@ -164,14 +184,16 @@ interface ServerProps {
   readonly at: Point;
   /** If true, the server's caption is drawn above it, away from the links. */
   readonly isAbove: boolean;
+  readonly hasBallot: boolean;
   readonly run: Run;
 }
 
-function Server({ server, at, isAbove, run }: ServerProps) {
+function Server({ server, at, isAbove, hasBallot, run }: ServerProps) {
   const { name, epoch, vote, data } = server;
   const standing = standingOf(server);
   const title = standing === 'looking' && vote ? t.votesFor(vote.leader) : roles[standing];
-  const caption = server.isServing ? `${title} · ${t.epoch(epoch)}` : title;
+  const plain = server.isServing ? `${title} · ${t.epoch(epoch)}` : title;
+  const caption = hasBallot ? `${server.role === 'leading' ? t.proposer : t.acceptor} · ${title}` : plain;
   const remarks = remarksOn(server).join(' · ');
   const isChosen = run.server.value === name;
   const choose = () => (run.server.value = name);
@@ -180,6 +202,8 @@ function Server({ server, at, isAbove, run }: ServerProps) {
     event.preventDefault();
     choose();
   };
+  // A node without a value is shown as a path, so that it does not read as part of the caption.
+  const nodes = data.slice(-2).map((node) => (node.includes('=') ? node : `/${node}`));
   const hasSecondLine = data.length > 0 || remarks !== '';
   const top = isAbove ? -radius - (hasSecondLine ? 26 : 12) : radius + 21;
   // Shifts the caption outwards for servers at the sides of the ring.
@@ -201,13 +225,28 @@ function Server({ server, at, isAbove, run }: ServerProps) {
           {name}
         </text>
       </g>
+      {hasBallot && <Promised epoch={server.acceptedEpoch} side={x < -1 || isAbove ? -1 : 1} />}
       <text class="caption" x={x} y={top}>
         {caption}
       </text>
       <text class="data" x={x} y={top + 15}>
-        {visible(data.slice(-2).join(' '))}
+        {visible(nodes.join(' '))}
         <tspan class="remark">{remarks && ` ${remarks}`}</tspan>
       </text>
+    </g>
+  );
+}
+
+/** A tag with the highest ballot that a server has promised, to its left (-1) or right (1). */
+function Promised({ epoch, side }: { readonly epoch: number; readonly side: number }) {
+  return (
+    <g
+      class={epoch === 0 ? 'promised none' : 'promised'}
+      transform={`translate(${side * 78} 0)`}
+      style={colorOf(epoch)}
+    >
+      <rect x={-44} y={-11} width={88} height={22} rx={11} />
+      <text y={4}>{epoch === 0 ? t.noPromise : t.promised(epoch)}</text>
     </g>
   );
 }

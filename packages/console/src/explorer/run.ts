@@ -33,6 +33,10 @@ export class Run {
   readonly pace = signal<Pace>('paused');
   readonly speed = signal(1);
   readonly showsAll = signal(false);
+  /** Whether the advanced controls are shown, such as disk faults and the seed. */
+  readonly showsMore = signal(false);
+  /** The statements that prepare the open lesson. Their packets are hidden. */
+  setup: string | undefined;
   /** The selected simulated server, which the action buttons apply to. */
   readonly server = signal('A');
   /** The packet that the user has chosen; without one, the inspector follows the newest. */
@@ -153,7 +157,7 @@ export class Run {
   }
 
   async #send(command: Command): Promise<Reply | undefined> {
-    const options = { showsAll: this.showsAll.value, inspected: this.inspected.value };
+    const options = { showsAll: this.showsAll.value, inspected: this.inspected.value, setup: this.setup };
     const reply = await this.#simulator.ask({ command, options });
     if (reply === undefined) return undefined;
     batch(() => {

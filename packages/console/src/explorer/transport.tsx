@@ -1,4 +1,4 @@
-// Playback controls of the simulation: play, step, run until, and the scrubber.
+// Playback controls of the simulation: play, step, and the scrubber.
 
 import type { View } from '@corral/sim';
 import { t } from '../strings/explorer.ts';
@@ -13,7 +13,6 @@ const shapes = {
   next: 'M15.5 5H18v14h-2.5zM15 12 5 5v14z',
 };
 const speeds = [0.5, 1, 2, 4, 16];
-const goals = ['leader', 'commit', 'quiet'] as const;
 
 function Key({ name, onClick }: { readonly name: keyof typeof shapes; readonly onClick: () => unknown }) {
   return (
@@ -62,15 +61,6 @@ export function Transport({ run, view: { moment, head, state } }: { readonly run
           onInput={(event) => void run.seek(event.currentTarget.valueAsNumber)}
         />
         <span class="position">{position}</span>
-      </div>
-      <div class="keys">
-        <button onClick={() => void run.advance('event')}>{t.oneEvent}</button>
-        <span class="muted">{t.until}</span>
-        {goals.map((goal) => (
-          <button key={goal} aria-label={`${t.until} ${t[goal]}`} onClick={() => void run.advance(goal)}>
-            {t[goal]}
-          </button>
-        ))}
       </div>
     </div>
   );

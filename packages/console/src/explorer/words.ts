@@ -37,6 +37,21 @@ export const timeOf = (ms: number): string => (Math.abs(ms) < 1000 ? `${ms} ms` 
 export const answerOf = ({ outcome, result }: LabRequest): string =>
   outcome === 'waiting' ? t.waiting : result || t.ok;
 export const tones = { waiting: 'plain', ok: 'good', refused: 'bad', unknown: 'warn' } as const;
+export const recipeTones = {
+  idle: 'plain',
+  busy: 'plain',
+  waiting: 'warn',
+  holding: 'good',
+  working: 'good',
+  expired: 'bad',
+  failed: 'bad',
+} as const;
+
+const epochColors = 6;
+/** The style that gives an epoch the same color in logs and ballots. */
+export const colorOf = (epoch: number): Record<string, string> => ({
+  '--epoch': `var(--series-${((epoch - 1) % epochColors) + 1})`,
+});
 
 export const labelOf = ({ name, summary }: PacketView): string => visible(`${name} ${summary}`.trim());
 

@@ -4,11 +4,17 @@ import { strings } from './table.ts';
 
 export const t = strings({
   hint: [
-    'Corral’s own consensus code, running in this page on a simulated network',
-    '在浏览器的模拟网络上运行 Corral 真实的共识代码',
+    'See how servers agree: Corral’s own code runs in this page, on a simulated network.',
+    '看服务器如何达成共识：本页在模拟网络上运行 Corral 的真实代码。',
   ],
   starting: ['Starting the simulator…', '正在启动模拟器…'],
   lesson: ['Lesson', '课程'],
+  lessons: ['Lessons', '全部课程'],
+  lessonOf: [
+    (lesson: number, all: number) => `Lesson ${lesson} of ${all}`,
+    (lesson: number, all: number) => `第 ${lesson} 课，共 ${all} 课`,
+  ],
+  more: ['More controls', '更多操作'],
   freePlay: ['Free play', '自由探索'],
   stepOf: [
     (step: number, all: number) => `Step ${step} of ${all}`,
@@ -52,7 +58,11 @@ export const t = strings({
   packetList: ['Packets in order of time; the arrow keys choose one', '按时间排列的数据包；用方向键选择'],
   onDisk: [(zxid: string) => `${zxid} on disk`, (zxid: string) => `${zxid} 已落盘`],
   later: [(time: string) => `${time} later`, (time: string) => `${time} 之后`],
-  noPacket: ['No packet has been sent yet.', '还没有发出任何数据包。'],
+  noPacket: ['No packet to show yet.', '暂无可显示的数据包。'],
+  packetsHint: [
+    'Each packet appears here as an arrow. Time runs downward.',
+    '每个数据包在这里显示为一个箭头，时间自上而下。',
+  ],
   logs: ['Logs', '日志'],
   writing: ['being written', '正在写'],
   accepted: ['on disk', '已落盘'],
@@ -60,6 +70,29 @@ export const t = strings({
   commitLine: ['commit line', '提交线'],
   emptyLog: ['empty', '空'],
   endsAt: [(zxid: string) => `… to ${zxid}`, (zxid: string) => `… 到 ${zxid}`],
+
+  ballots: ['Ballots', '提案编号'],
+  noBallot: ['No ballot yet', '尚未发起'],
+  ballotOf: [
+    (epoch: number, name: string) => `Ballot ${epoch} by ${name}`,
+    (epoch: number, name: string) => `${name} 的编号 ${epoch}`,
+  ],
+  ballotsHint: ['Crossed out: has promised a higher one', '划掉表示已承诺更大的编号'],
+  promised: [(epoch: number) => `promised ${epoch}`, (epoch: number) => `已承诺 ${epoch}`],
+  noPromise: ['no promise', '尚未承诺'],
+  proposer: ['proposer', 'Proposer'],
+  acceptor: ['acceptor', 'Acceptor'],
+  preparing: ['preparing', '未过半'],
+  majority: ['majority', '已过半'],
+  outbid: ['outbid', '已作废'],
+  leads: ['leads', '已生效'],
+  lockQueue: ['Lock queue', '锁的等待队列'],
+  workQueue: ['Work queue', '任务队列'],
+  childrenOf: [(path: string) => `Children of ${path}, by number`, (path: string) => `${path} 的子节点，按序号排列`],
+  holder: ['holds the lock', '持有锁'],
+  watches: [(name: string) => `← watches ${name}`, (name: string) => `← 监听 ${name}`],
+  claimedBy: [(name: string) => `claimed by ${name}`, (name: string) => `${name} 已领取`],
+  unclaimed: ['free', '待领取'],
 
   server: ['Server', '服务器'],
   role: ['Role', '角色'],
@@ -95,6 +128,7 @@ export const t = strings({
   ephemeral: ['Ephemeral', '临时节点'],
   lock: ['Lock', '加锁'],
   unlock: ['Unlock', '解锁'],
+  ack: ['Acknowledge', '确认任务'],
   process: ['Process', '进程'],
   kill: ['Kill', '杀掉'],
   start: ['Start', '启动'],
@@ -195,6 +229,17 @@ export const roles = strings({
   outsider: ['no vote', '无投票权'],
 });
 
+/** A client's state in the lock or the work queue. */
+export const recipeStates = strings({
+  idle: ['done', '已完成'],
+  busy: ['asking', '请求中'],
+  waiting: ['waiting', '等待中'],
+  holding: ['holding', '持有锁'],
+  working: ['working', '处理中'],
+  expired: ['expired', '会话过期'],
+  failed: ['failed', '失败'],
+});
+
 export const disks = strings({
   slow: ['slow disk', '磁盘慢'],
   stuck: ['stuck disk', '磁盘卡住'],
@@ -273,6 +318,7 @@ export const meanings = strings({
   PING: ['A heartbeat. A follower’s reply lists its active sessions.', '心跳。Follower 在响应中上报活跃的会话。'],
   HANDOVER: ['The leader passes the lead to another server.', 'Leader 主动移交给另一台服务器。'],
   connect: ['A client opens a session, or continues one.', '客户端新建会话，或重连已有的会话。'],
+  event: ['A watch has fired: the server notifies its client.', '监听被触发，服务器通知客户端。'],
   reply: ['The server answers its client.', '服务器响应客户端。'],
   client: ['A client sends a request to its server.', '客户端向它的服务器发出请求。'],
   other: ['Bookkeeping between servers, outside of the consensus itself.', '服务器之间的内部消息，不属于共识协议。'],

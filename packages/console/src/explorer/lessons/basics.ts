@@ -9,8 +9,8 @@ export const majority: Lesson = {
   steps: [
     {
       text: [
-        'Three servers, A, B and C, keep the same data, and C leads. A write is committed once a **majority** has it on disk: more than half of the voters, here two of three. So one server may fail. (D is a spare for later.)',
-        'A、B、C 三台服务器保存同一份数据，C 是 Leader。写入必须在**多数派**上落盘才能提交，即超过半数的投票成员，这里是三台中的两台。因此集群可以容忍一台故障。（D 是备用机，稍后用到。）',
+        'Three servers, A, B and C, keep the same data, and C leads. A write is committed once a **majority** has it on disk: more than half of the voters, here two of three. So one server may fail. (@C is a client, and D is a spare for later.)',
+        'A、B、C 三台服务器保存同一份数据，C 是 Leader。写入必须在**多数派**上落盘才能提交，即超过半数的投票成员，这里是三台中的两台。因此集群可以容忍一台故障。（@C 是客户端；D 是备用机，稍后用到。）',
       ],
       button: ['Kill A, then write x=1', '杀掉 A，再写入 x=1'],
       does: 'kill A; put x=1 @C; expect x=1 in BC within 1s; expect BC logs x=1',

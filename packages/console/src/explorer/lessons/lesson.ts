@@ -22,6 +22,8 @@ export interface Lesson {
   readonly title: Words;
   /** Setup statements, which run before the lesson is shown. */
   readonly start: string;
+  /** A diagram to show between the servers and their logs. */
+  readonly diagram?: 'ballots' | 'lock' | 'work';
   readonly steps: readonly Step[];
   /** The text shown after the lesson's last step. */
   readonly close: Words;

@@ -48,3 +48,35 @@ test('a false expectation in a lesson fails', () => {
     /^expect B logs no x=2: expectation not met/,
   );
 });
+
+function viewAfter(id: string, steps: number) {
+  const lesson = lessons.find((each) => each.id === id)!;
+  const player = new Player();
+  player.load(scenarioOf(lesson, steps));
+  return { player, ...player.view({ setup: lesson.start }), setup: lesson.start };
+}
+
+test('a lesson hides the packets of its setup, until the user rewinds into it', () => {
+  expect(viewAfter('write', 0).packets).toEqual([]);
+  const { packets, player, setup, moment } = viewAfter('write', 1);
+  expect(packets.map(({ name }) => name)).toEqual(['create', 'REQUEST']);
+  expect(player.view({ setup: 'boot A B; settle' })).toEqual(player.view());
+  player.seek(moment / 2);
+  expect(player.view({ setup })).toEqual(player.view());
+});
+
+test('the diagrams show the ballots and nodes that the texts name', () => {
+  expect(viewAfter('paxos', 3).state.ballots).toEqual([
+    { epoch: 1, proposer: 'C', promised: ['A', 'B', 'C'] },
+    { epoch: 2, proposer: 'B', promised: ['A', 'B'] },
+    { epoch: 3, proposer: 'C', promised: ['A', 'C'] },
+  ]);
+  expect(viewAfter('lock-queue', 4).state.queues.lock.first.map(({ name }) => name)).toEqual(['q-1', 'p-3']);
+  const { queues, servers } = viewAfter('work-queue', 2).state;
+  expect(queues.work.first).toEqual([
+    { name: 'a-0', owner: 'q' },
+    { name: 'b-1', owner: 'r' },
+  ]);
+  expect(servers[0].log.find(({ zxid }) => zxid === '1.9')?.summary).toBe('NodeExists');
+  expect(viewAfter('work-queue', 5).state.queues.work.length).toBe(0);
+});

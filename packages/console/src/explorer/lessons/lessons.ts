@@ -6,6 +6,7 @@ import { catchUp, leaderDies, minority } from './failures.ts';
 import type { Lesson } from './lesson.ts';
 import { observer, reconfig } from './members.ts';
 import { paxos } from './paxos.ts';
+import { lockQueue, workQueue } from './recipes.ts';
 
 export const lessons: readonly Lesson[] = [
   majority,
@@ -19,5 +20,7 @@ export const lessons: readonly Lesson[] = [
   reconfig,
   sessionExpiry,
   fencing,
+  lockQueue,
+  workQueue,
   paxos,
 ];

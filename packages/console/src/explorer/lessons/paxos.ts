@@ -6,6 +6,7 @@ export const paxos: Lesson = {
   id: 'paxos',
   title: ['Paxos in Zab, and a duel of proposers', 'Zab 中的 Paxos 与 Proposer 活锁'],
   start: 'boot A B C; hold *->* DIFF; await *->C FOLLOWERINFO 2 delivered; expect ABC vote for C',
+  diagram: 'ballots',
   steps: [
     {
       text: [

@@ -11,6 +11,8 @@ interface Explorer {
   ): void;
 }
 
+const firstLesson = 'majority';
+
 async function mount(host: HTMLElement, lesson: string | undefined, ownsAddress: boolean): Promise<boolean> {
   try {
     (await load<Explorer>('explorer')).mountExplorer(host, { lesson, language, ownsAddress });
@@ -29,11 +31,12 @@ export function offerLesson(card: HTMLElement): void {
     button.hidden = await mount(host, card.dataset['lesson'], false);
     button.disabled = false;
     host.focus({ preventScroll: true });
+    host.scrollIntoView();
   };
 }
 
 export function showExplorer(host: HTMLElement): void {
-  void mount(host, new URLSearchParams(location.search).get('lesson') ?? undefined, true);
+  void mount(host, new URLSearchParams(location.search).get('lesson') ?? firstLesson, true);
   // The URL holds the explorer's state, so the language switch must keep the query and fragment.
   const link = document.querySelector<HTMLAnchorElement>('#site-language')!;
   link.addEventListener('click', () => Object.assign(link, { search: location.search, hash: location.hash }));
