@@ -19,8 +19,11 @@ const kindBits = 4;
 const entryBytes = 100;
 /** Entries of closed connections removed per event loop turn. */
 export const sweptPerTurn = 5000;
-/** A watcher's path list is compacted when its stale entries outnumber the live ones by more than this. */
-const staleMax = 16;
+/**
+ * The length above which a watcher's path list is compacted: 1.5 to 2.5 times its live entries. The factor varies by
+ * watcher, or all clients that watch the same paths would compact during the same event.
+ */
+const listedMax = ({ id, pathCount }: Watcher): number => 16 + pathCount * (1.5 + (id % 64) / 64);
 
 /** The watches of one connection. It has its own id, since connection numbers may be reused before its cleanup. */
 interface Watcher {
@@ -41,6 +44,8 @@ interface Watcher {
 class WatcherMap extends Map<number, number> {
   /** Number of this path's watchers that count as data watches. */
   dataCount = 0;
+  /** The watched path. All its watchers list this one string. */
+  path = '';
 }
 
 /** The watchers of a path. A single watcher is packed into the number `id << 4 | kinds`. */
@@ -231,8 +236,8 @@ export class WatchTable {
     watcher.pathCount += added;
     watcher.bytes += bytes;
     this.bytes += bytes;
-    if (added > 0) watcher.paths.push(path);
-    else if (!watcher.isGone && watcher.paths.length > 2 * watcher.pathCount + staleMax) this.#compact(watcher);
+    if (added > 0) watcher.paths.push(typeof watchers === 'object' ? watchers.path : path);
+    else if (!watcher.isGone && watcher.paths.length > listedMax(watcher)) this.#compact(watcher);
   }
 
   /** Removes stale and duplicate paths. A Set would avoid this, but would more than double the memory per entry. */
@@ -254,6 +259,7 @@ export class WatchTable {
     } else if (watchers >>> kindBits !== id) {
       const several = new WatcherMap([[watchers >>> kindBits, watchers & allKinds], [id, kinds]]); // prettier-ignore
       several.dataCount = dataAdded + ((watchers & dataTable) !== 0 ? 1 : 0);
+      several.path = path;
       now = several;
     } else now = kinds === 0 ? undefined : packed;
     if (now === undefined) this.#byPath.delete(path);
