@@ -227,31 +227,37 @@ export class SnapshotReader {
 
   /** Parses all complete nodes in the buffer. Returns true at the end of the node list. */
   #readNodes(): boolean {
-    const b = this.#buffer;
+    this.#node.bytes = this.#node.dataBytes = this.#buffer;
+    while (this.#readNode());
+    return this.#at + 5 <= this.#end && this.#isAtLastPath() && this.#endOfNodes();
+  }
+
+  #isAtLastPath(): boolean {
+    return this.#int(this.#at) === 1 && this.#buffer[this.#at + 4] === slash;
+  }
+
+  /** Parses one node. Returns false if it is not fully buffered, or the node list ends here. */
+  #readNode(): boolean {
     const node = this.#node;
-    node.bytes = b;
-    node.dataBytes = b;
+    const at = this.#at;
     const end = this.#end;
-    for (;;) {
-      const at = this.#at;
-      if (at + 5 > end) return this.#endOfNodes();
-      const pathLength = this.#length(at);
-      if (pathLength < 0) throw new ProtocolError('a node in the snapshot has a null path');
-      if (pathLength === 1 && b[at + 4] === slash) return this.#endOfNodes();
-      const dataAt = at + 4 + pathLength;
-      if (dataAt + 4 > end) return false;
-      const dataLength = this.#length(dataAt);
-      const tailAt = dataAt + 4 + (dataLength > 0 ? dataLength : 0);
-      if (tailAt + nodeTailBytes > end) return false;
-      node.pathStart = at + 4;
-      node.pathEnd = dataAt;
-      node.dataStart = dataAt + 4;
-      node.dataLength = dataLength;
-      this.#readTail(node, tailAt);
-      this.#at = tailAt + nodeTailBytes;
-      this.#nodes += 1;
-      this.#sink.node(node);
-    }
+    if (at + 5 > end || this.#isAtLastPath()) return false;
+    const pathLength = this.#length(at);
+    if (pathLength < 0) throw new ProtocolError('a node in the snapshot has a null path');
+    const dataAt = at + 4 + pathLength;
+    if (dataAt + 4 > end) return false;
+    const dataLength = this.#length(dataAt);
+    const tailAt = dataAt + 4 + (dataLength > 0 ? dataLength : 0);
+    if (tailAt + nodeTailBytes > end) return false;
+    node.pathStart = at + 4;
+    node.pathEnd = dataAt;
+    node.dataStart = dataAt + 4;
+    node.dataLength = dataLength;
+    this.#readTail(node, tailAt);
+    this.#at = tailAt + nodeTailBytes;
+    this.#nodes += 1;
+    this.#sink.node(node);
+    return true;
   }
 
   #readTail(node: SnapshotNode, at: number): void {

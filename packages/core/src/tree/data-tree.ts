@@ -299,7 +299,7 @@ export class DataTree extends ReadView {
     this.acls.expect(from.aclId);
     this.acls.retain(from.aclId);
     if ((from.ownerHigh | from.ownerLow) !== 0) this.#index(node);
-    this.digest.contentChanged(node);
+    this.digest.loaded(node, from, this.#loader.viewOf(from.bytes));
   }
 
   /** Adds the loaded nodes to the path index. Throws ProtocolError for a duplicate path. */

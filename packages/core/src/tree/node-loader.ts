@@ -28,14 +28,14 @@ export class NodeLoader {
     const { bytes, pathStart, pathEnd, dataLength } = from;
     if (n.mustList) this.list();
     const parent = pathStart === pathEnd ? -1 : this.#parentOf(bytes, pathStart, pathEnd);
-    const pathAddress = n.slab.storeFrom(this.#viewOf(bytes), pathStart, pathEnd - pathStart);
+    const pathAddress = n.slab.storeFrom(this.viewOf(bytes), pathStart, pathEnd - pathStart);
     const node = n.addUnlisted(parent, pathAddress, pathEnd - pathStart);
     const ints = n.ints(node);
     const longs = n.longs(node);
     const i = intRow(node);
     const l = longRow(node);
     if (dataLength > 0)
-      ints[i + int.dataAddress] = n.slab.storeFrom(this.#viewOf(from.dataBytes), from.dataStart, dataLength);
+      ints[i + int.dataAddress] = n.slab.storeFrom(this.viewOf(from.dataBytes), from.dataStart, dataLength);
     ints[i + int.dataLength] = dataLength;
     longs[l + long.czxid] = from.czxid;
     longs[l + long.mzxid] = from.mzxid;
@@ -67,7 +67,7 @@ export class NodeLoader {
     this.#view = noView;
   }
 
-  #viewOf(bytes: Uint8Array): DataView {
+  viewOf(bytes: Uint8Array): DataView {
     if (bytes === this.#bytes) return this.#view;
     this.#bytes = bytes;
     return (this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length));

@@ -46,7 +46,7 @@ const pageRows = 1 << pageShift;
 /** Initial size of the first page. It doubles as needed, so that a small tree uses little memory. */
 const firstRows = 128;
 /** Batch size for adding loaded nodes to the path index. */
-const unlistedMax = 64;
+const unlistedMax = 256;
 const none = -1;
 const free = -2;
 const slash = 47;

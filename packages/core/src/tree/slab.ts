@@ -19,6 +19,7 @@ const addressableChunks = 2 ** 31 / chunkUnits;
 const classBytesMax = 65536;
 /** Above this size, a native copy is faster than a loop over words. */
 const wordCopyBytesMax = 192;
+const isLittleEndian = new Uint8Array(Int32Array.of(1).buffer)[0] === 1;
 const empty = new Uint8Array(0);
 
 /** Sizes of the classes: every 8 bytes up to 128, then four steps for each doubling. */
@@ -40,6 +41,8 @@ export class Slab {
   readonly #chunks: Uint8Array[] = [];
   /** Views of `#chunks`, for 4-byte access. */
   readonly #views: DataView[] = [];
+  /** Views of `#chunks`, for aligned copies. */
+  readonly #words: Int32Array[] = [];
   readonly #freeByClass = new Int32Array(classSizes.length);
   readonly #large: Uint8Array[] = [];
   /** Free slots of `#large`. */
@@ -146,17 +149,16 @@ export class Slab {
 
   /** Copies a value into a new block. Short ones go 4 bytes at a time, since a native copy allocates a view. */
   storeFrom(source: DataView, start: number, size: number): number {
-    if (size > wordCopyBytesMax)
+    if (size > wordCopyBytesMax || this.#chunks.length === this.#chunksMax)
       return this.store(new Uint8Array(source.buffer, source.byteOffset + start, size), 0, size);
     const address = this.allocate(size);
-    const view = this.#view(address);
-    const at = this.offset(address);
-    let i = 0;
-    for (; i + 8 <= size; i += 8) {
-      view.setUint32(at + i, source.getInt32(start + i, true), true);
-      view.setUint32(at + i + 4, source.getInt32(start + i + 4, true), true);
-    }
-    for (; i < size; i++) view.setUint8(at + i, source.getUint8(start + i));
+    const words = this.#words[address >> chunkUnitShift];
+    let to = (address & unitMask) << 1;
+    let at = start | 0;
+    const end = (start + size) | 0;
+    for (; ((at + 4) | 0) <= end; at = (at + 4) | 0, to = (to + 1) | 0) words[to] = source.getInt32(at, isLittleEndian);
+    const bytes = this.#chunks[address >> chunkUnitShift];
+    for (to <<= 2; at < end;) bytes[to++] = source.getUint8(at++);
     return address;
   }
 
@@ -173,6 +175,7 @@ export class Slab {
     const larger = new Uint8Array(first.length * 2);
     larger.set(first);
     this.#chunks[0] = larger;
+    this.#words[0] = new Int32Array(larger.buffer);
     this.#views[0] = new DataView(larger.buffer);
     this.capacityBytes += first.length;
     this.#bumpEnd *= 2;
@@ -182,6 +185,7 @@ export class Slab {
     const bytes = units << unitShift;
     const chunk = new Uint8Array(bytes);
     const first = (this.#chunks.push(chunk) - 1) * chunkUnits;
+    this.#words.push(new Int32Array(chunk.buffer));
     this.#views.push(new DataView(chunk.buffer));
     this.capacityBytes += bytes;
     this.#bump = first === 0 ? 1 : first; // address 0 means "nothing"

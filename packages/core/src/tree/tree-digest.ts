@@ -3,6 +3,7 @@
 
 import { crc32, crc32OfView, encodeText } from '@corral/protocol';
 import type { DigestHalves } from '@corral/protocol';
+import type { SnapshotNode } from '../log/snapshot-node.ts';
 import { int, intRow, long, longRow } from './node-store.ts';
 import type { NodeStore } from './node-store.ts';
 
@@ -125,6 +126,20 @@ export class TreeDigest {
   contentChanged(node: number): void {
     this.#nodes.set(node, int.content, this.#contentOf(node));
     this.refresh(node);
+  }
+
+  /** Like `contentChanged` for a node just loaded, but hashes the snapshot's bytes in `view` without reading its row. */
+  loaded(node: number, from: SnapshotNode, view: DataView): void {
+    const { bytes, pathStart, dataStart, dataLength } = from;
+    const mayBeExcluded = bytes[pathStart + 1] === excludedBytes[1];
+    if (mayBeExcluded || dataLength >= nativeFromBytes || from.dataBytes !== bytes) return this.contentChanged(node);
+    const content = crc32OfView(view, dataStart, dataStart + dataLength, crc32OfView(view, pathStart, from.pathEnd, 0));
+    const { czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, ownerHigh: high, ownerLow: low } = from;
+    const digest = digestOfNode(content, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, high, low);
+    const ints = this.#nodes.ints(node);
+    ints[intRow(node) + int.content] = content;
+    ints[intRow(node) + int.digest] = digest;
+    this.sum.replace(0, digest);
   }
 
   /** Defers rehashing a parent to `settle`, so that it happens once for many children. */
