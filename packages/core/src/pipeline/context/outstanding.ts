@@ -221,6 +221,8 @@ export class Outstanding {
    */
   endSession(session: bigint, listBytesMax: number): EndOfSession {
     const tree = this.#tree;
+    if (this.#changed.size === 0 && tree.ephemeralsOf(session).size === 0)
+      return { count: 0, paths: listBytesMax < 0 ? null : [] };
     const inFlight = [...this.#changed].filter(([, node]) => node.exists && node.owner === session);
     const staying = new Set([...this.#changed.keys()].map((path) => tree.find(path)));
     const going = [...tree.ephemeralsOf(session)].filter((node) => !staying.has(node));
