@@ -23,21 +23,25 @@ export function cpuSeconds(pids: readonly number[]): number {
   return pids.reduce((ticks, pid) => ticks + ticksOf(pid), 0) / ticksPerSecond;
 }
 
-/** CPU seconds of the JVM's JIT compiler threads; 0 for other processes. */
-export function compilerSeconds(pids: readonly number[]): number {
-  let ticks = 0;
+/** CPU seconds of each thread whose name matches, by thread id. */
+export function threadSeconds(pids: readonly number[], name = /./): Map<string, number> {
+  const seconds = new Map<string, number>();
   for (const pid of pids) {
     for (const thread of readdirSync(`/proc/${pid}/task`)) {
       const task = `${pid}/task/${thread}`;
       try {
-        if (/^C[12] Compiler/.test(readFileSync(`/proc/${task}/comm`, 'utf8'))) ticks += ticksOf(task);
+        if (name.test(readFileSync(`/proc/${task}/comm`, 'utf8'))) seconds.set(thread, ticksOf(task) / ticksPerSecond);
       } catch (error) {
         if (!isGone(error)) throw error;
       }
     }
   }
-  return ticks / ticksPerSecond;
+  return seconds;
 }
+
+/** CPU seconds of the JVM's JIT compiler threads; 0 for other processes. */
+export const compilerSeconds = (pids: readonly number[]): number =>
+  [...threadSeconds(pids, /^C[12] Compiler/).values()].reduce((sum, seconds) => sum + seconds, 0);
 
 /** CPU seconds of the main threads. */
 export const mainThreadSeconds = (pids: readonly number[]): number =>

@@ -4,7 +4,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { Histogram } from './histogram.ts';
-import { compilerSeconds, cpuSeconds, machineTime, mainThreadSeconds } from './proc.ts';
+import { compilerSeconds, cpuSeconds, machineTime, mainThreadSeconds, threadSeconds } from './proc.ts';
 import type { MachineTime } from './proc.ts';
 
 /** Output of the generator: one line of JSON. */
@@ -18,6 +18,8 @@ export interface LoadResult {
   /** The server's CPU time in JIT compiler threads. */
   readonly compilerCpuSeconds: number;
   readonly mainThreadCpuSeconds: number;
+  /** CPU time of the busiest thread of any server. It limits the throughput on any number of cores. */
+  readonly busiestThreadCpuSeconds: number;
   readonly generatorCpuSeconds: number;
   /** Cores used by anything but server and generator, and cores lost to the host. */
   readonly otherCores: number;
@@ -30,6 +32,7 @@ interface Mark {
   readonly serverCpu: number;
   readonly compilerCpu: number;
   readonly mainThreadCpu: number;
+  readonly threadCpu: ReadonlyMap<string, number>;
   readonly ownCpu: number;
   readonly machine: MachineTime;
 }
@@ -108,6 +111,10 @@ export class Run {
       maxMs: this.#histogram.max / microsPerMilli,
       serverCpuSeconds,
       mainThreadCpuSeconds: to.mainThreadCpu - from.mainThreadCpu,
+      busiestThreadCpuSeconds: Math.max(
+        0,
+        ...[...to.threadCpu].map(([id, cpu]) => cpu - (from.threadCpu.get(id) ?? 0)),
+      ),
       // The JVM ends idle compiler threads, whose CPU time then disappears from the sum.
       compilerCpuSeconds: Math.max(0, to.compilerCpu - from.compilerCpu),
       generatorCpuSeconds,
@@ -125,6 +132,7 @@ export class Run {
       ownCpu: (own.user + own.system) / 1e6,
       machine: machineTime(),
       mainThreadCpu: mainThreadSeconds(this.#serverPids),
+      threadCpu: threadSeconds(this.#serverPids),
       compilerCpu: compilerSeconds(this.#serverPids),
     };
   }

@@ -15,6 +15,7 @@ const run = (opsPerSecond: number, otherCores = 0): LoadResult => ({
   serverCpuSeconds: 1,
   compilerCpuSeconds: 0,
   mainThreadCpuSeconds: 0,
+  busiestThreadCpuSeconds: 0,
   generatorCpuSeconds: 0.5,
   otherCores,
   stealCores: 0,

@@ -107,10 +107,11 @@ function costTable(measured: Measured): string {
       judged(ratio(corral.serverMicrosPerOp, apache.serverMicrosPerOp), limits.cpuPerOp, 'less'),
       both((of) => of.serverCores),
       both((of) => of.generatorCores),
+      both((of) => of.busiestThreadMicrosPerOp),
     ];
   });
   const head = ['case', 'p50 ms C/A', 'p99 ms C/A', 'p99 ratio', 'server CPU µs/op C/A', 'CPU ratio'];
-  return table([...head, 'server cores C/A', 'generator cores C/A'], rows);
+  return table([...head, 'server cores C/A', 'generator cores C/A', 'busiest thread µs/op C/A'], rows);
 }
 
 const modelCores = [4, 8, 16];

@@ -51,6 +51,7 @@ export interface CaseFigures {
   readonly maxMs: Spread | undefined;
   readonly serverMicrosPerOp: Spread | undefined;
   readonly mainThreadMicrosPerOp: Spread | undefined;
+  readonly busiestThreadMicrosPerOp: Spread | undefined;
   /** Operations per second of the generator's CPU time: what its one thread could do with a whole core. */
   readonly ceiling: Spread | undefined;
   readonly serverCores: Spread | undefined;
@@ -71,6 +72,7 @@ export function figuresOf(runs: readonly LoadResult[]): CaseFigures {
     maxMs: over((run) => run.maxMs),
     serverMicrosPerOp: over((run) => (run.serverCpuSeconds / run.ops) * 1e6),
     mainThreadMicrosPerOp: over((run) => (run.mainThreadCpuSeconds / run.ops) * 1e6),
+    busiestThreadMicrosPerOp: over((run) => (run.busiestThreadCpuSeconds / run.ops) * 1e6),
     ceiling: over((run) => run.ops / run.generatorCpuSeconds),
     serverCores: over((run) => run.serverCpuSeconds / run.seconds),
     generatorCores: over((run) => run.generatorCpuSeconds / run.seconds),
