@@ -1,7 +1,8 @@
 // Settings that switch TLS and SASL on, and tunnels through which a fuzzer with a valid certificate reaches the ports.
 
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { connect, createSecureContext } from 'node:tls';
 import { keyStoreOf, localCredentials } from '@corral/server/authority';
 import { tempDir } from '../harness/fixtures.ts';
 import type { Settings } from '../harness/server.ts';
+import { afterAll } from 'vitest';
 
 interface Secured {
   /** SASL is offered and not required, so that damaged bytes reach both the exchange and the core. */
@@ -17,8 +19,7 @@ interface Secured {
   tunnel(port: number): Promise<number>;
 }
 
-export async function secured(): Promise<Secured> {
-  const dir = tempDir();
+export async function secured(dir = tempDir()): Promise<Secured> {
   const [own, ca, jaas] = ['own.pem', 'ca.pem', 'jaas.conf'].map((name) => join(dir, name));
   const credentials = await localCredentials();
   const login = 'org.apache.zookeeper.server.auth.DigestLoginModule required user_zk="pw" username="zk" password="pw";';
@@ -53,4 +54,15 @@ export async function secured(): Promise<Secured> {
       return (server.address() as AddressInfo).port;
     },
   };
+}
+
+/**
+ * Settings under which client threads get every connection: without port unification they get only steady readers. Call
+ * it at the top level of a test file.
+ */
+export async function threaded(): Promise<Secured['settings']> {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
+  afterAll(() => rmSync(dir, { recursive: true, force: true }));
+  const all = Object.entries((await secured(dir)).settings);
+  return { threads: 2, ...Object.fromEntries(all.filter(([name]) => /^(client|ssl)\./.test(name))) };
 }

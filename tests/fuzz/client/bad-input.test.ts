@@ -10,6 +10,7 @@ import { Reader, bool, bytes, int, text } from '../../harness/wire/jute.ts';
 import { Wire, body, connectRequest, frame, op } from '../../harness/wire/wire.ts';
 import type { Reply } from '../../harness/wire/wire.ts';
 import { Bystander } from '../bystander.ts';
+import { threaded } from '../secured.ts';
 
 /** Well below the session timeout and the handshake timeout, which would close any connection. */
 const closeMs = 8000;
@@ -77,7 +78,7 @@ const badPaths = [
     ].map((list) => Buffer.from(list)),
   );
 
-describe.each(isFull ? [{}, { threads: 2 }] : [{}])('with the settings %j', (settings) => {
+describe.each(isFull ? [{ threads: 0 }, await threaded()] : [{ threads: 0 }])('with threads=$threads', (settings) => {
   let server: Server;
   let bystander: Bystander;
   let port: number;

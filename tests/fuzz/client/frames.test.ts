@@ -11,7 +11,7 @@ import { readTree } from '../../harness/tree.ts';
 import { openAcl } from '../../harness/wire/jute.ts';
 import { Wire, body, op } from '../../harness/wire/wire.ts';
 import { Bystander, leakCheck } from '../bystander.ts';
-import { secured } from '../secured.ts';
+import { secured, threaded } from '../secured.ts';
 import { Attacker } from './attacker.ts';
 import { Seeds, plant } from './seeds.ts';
 
@@ -52,6 +52,7 @@ async function reset(wire: Wire): Promise<void> {
   await plant(wire);
 }
 
+const onThreads = await threaded();
 const variants = [
   { name: 'plain', count: frames },
   { name: 'with threads', count: frames / 4, threads: 2 },
@@ -60,7 +61,10 @@ const variants = [
 
 test.each(isFull ? variants : variants.slice(0, 1))('$count frames: $name', async ({ count, threads, isSecure }) => {
   const security = isSecure ? await secured() : undefined;
-  const server = await startServer({ kind, settings: { ...settings, threads, ...security?.settings } });
+  const server = await startServer({
+    kind,
+    settings: { ...settings, ...(threads && onThreads), ...security?.settings },
+  });
   const port = (await security?.tunnel(server.port)) ?? server.port;
   await asSuper(server, createProtected);
   await asSuper(server, reset);

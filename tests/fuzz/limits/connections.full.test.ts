@@ -8,6 +8,7 @@ import { leakCheck } from '../bystander.ts';
 import { hold, silent, unreadRequests } from './attacker.ts';
 import { Campaign } from './campaign.ts';
 import type { Form } from './form.ts';
+import { threaded } from '../secured.ts';
 
 const announcement = Buffer.concat([int(1_048_575), Buffer.alloc(10)]);
 
@@ -45,7 +46,7 @@ const forms: Form[] = [
   },
 ];
 
-describe.each([{}, { threads: 2 }])('with the settings %j', (settings) => {
+describe.each([{ threads: 0 }, await threaded()])('with threads=$threads', (settings) => {
   const campaign = new Campaign(1, settings);
   test.each(forms)('$what', async (form) => {
     const expectNoLeak = leakCheck([campaign.server]);

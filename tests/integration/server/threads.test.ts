@@ -6,11 +6,13 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
 import { expect, it } from 'vitest';
+import { streakMin } from '../../../packages/server/src/threads/read-streak.ts';
 import { until } from '../../harness/wait.ts';
 import * as f from './security/fixtures.ts';
 import { WireClient } from './wire.ts';
 
-const threaded = { threads: 2, '4lw.commands.whitelist': '*' };
+// With port unification, threads get plaintext connections at once, not only after a streak of reads.
+const threaded = { threads: 2, '4lw.commands.whitelist': '*', ...f.stores('ssl'), 'client.portUnification': true };
 const cachedReads = ({ server }: f.Started): number => server.host.engine.inspect().stats.cachedReads;
 
 /** Sends a word and no more, as `echo ruok | nc` does. */
@@ -25,6 +27,26 @@ it('every client sees a write as soon as any other has, while threads answer mos
     for (let i = 0; i < 6; i++)
       expect(await Promise.all(clients.map((client) => client.text('/a')))).toEqual(Array(4).fill(`${round}`));
   }
+});
+
+it('a plaintext connection moves to a thread once it only reads, and keeps the order of its requests', async () => {
+  await using running = await f.started({ threads: 1 });
+  const client = await running.client();
+  const [{ link }] = running.server.host.engine.inspect().connections.values();
+  const round = async (value: string, reads: number): Promise<void> => {
+    const written = client.set('/a', value);
+    for (let i = 0; i < reads; i += 8)
+      expect(await Promise.all(Array.from({ length: 8 }, () => client.text('/a')))).toEqual(Array(8).fill(value));
+    await written;
+  };
+  await client.create('/a', '');
+  for (const value of ['a', 'b', 'c']) await round(value, streakMin / 2);
+  expect([link.isRelayed, cachedReads(running)]).toEqual([false, 0]);
+  for (const value of ['d', 'e']) await round(value, 2 * streakMin);
+  expect(link.isRelayed).toBe(true);
+  await until(() => cachedReads(running) > 0);
+  client.socket.destroy();
+  await until(() => [...running.server.facts.connections()].length === 0);
 });
 
 it('a client that has closed its side still gets its answer, however long', async () => {

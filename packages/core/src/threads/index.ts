@@ -3,3 +3,4 @@
 export { ClientThread } from './client-thread.ts';
 export type { Served } from './client-thread.ts';
 export { Versions } from './versions.ts';
+export { cachedOpcodes } from './batches.ts';

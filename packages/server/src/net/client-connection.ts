@@ -7,11 +7,15 @@ import type { Link } from '@corral/core';
 import type { ClientEvents } from './client.ts';
 import { descriptorOf, directBytesMax, writeNow } from './direct-write.ts';
 import { firstCapacity, reuse } from './grown-buffers.ts';
+import { batchedBytesMax, sendBatch, sendLater } from './send-batch.ts';
+import type { BatchedSender } from './send-batch.ts';
 
 /** A client with more unread bytes than this is disconnected. */
 const backlogBytesMax = 64 << 20;
 /** Time a client gets to read the remaining bytes after the server closes the connection. */
 const lingerMs = 5000;
+/** Each queued write from Node's buffer pool keeps a whole slab in memory, so a slow reader gets only this many. */
+const pooledWritesMax = 4;
 
 export function forwardEvents(socket: Socket, events: ClientEvents): void {
   socket.on('error', () => socket.destroy()); // the 'close' event follows and reports the disconnect
@@ -19,13 +23,17 @@ export function forwardEvents(socket: Socket, events: ClientEvents): void {
   socket.on('close', () => events.closed(false));
 }
 
-export class ClientConnection implements Link {
+export class ClientConnection implements Link, BatchedSender {
   readonly id: number;
   readonly socket: Socket;
   readonly out: JuteWriter;
   isHungUp = false;
   /** True if the last write left bytes queued. Cached because the core reads `backlog` before each request. */
-  #hasQueuedBytes = false;
+  #hasQueuedBytes: boolean;
+  /** True while the send batch holds output of this connection. */
+  #isBatched = false;
+  /** Writes from Node's buffer pool since the socket's queue was last empty. */
+  #pooledWrites = 0;
   readonly #descriptor: number | undefined;
 
   constructor(id: number, socket: Socket, out = new JuteWriter(firstCapacity)) {
@@ -33,6 +41,8 @@ export class ClientConnection implements Link {
     this.id = id;
     this.socket = socket;
     this.#descriptor = descriptorOf(socket);
+    this.#hasQueuedBytes = socket.writableLength > 0;
+    socket.on('end', sendBatch); // Node ends the output right after the input
   }
 
   get backlog(): number {
@@ -42,7 +52,11 @@ export class ClientConnection implements Link {
   flush(): void {
     const { out, socket } = this;
     if (out.length === 0) return;
+    if (this.#isBatched) sendBatch();
     if (socket.destroyed) return out.clear();
+    if (socket.writableLength === 0) this.#pooledWrites = 0;
+    this.#isBatched = out.length <= batchedBytesMax && this.#pooledWrites < pooledWritesMax;
+    if (this.#isBatched) return sendLater(this, out);
     const sent =
       this.#hasQueuedBytes || out.length > directBytesMax ? 0 : writeNow(this.#descriptor, out.bytes, out.length);
     if (sent < out.length) {
@@ -56,10 +70,24 @@ export class ClientConnection implements Link {
     } else reuse(out);
   }
 
+  sendBatched(bytes: Uint8Array, start: number, end: number): void {
+    const { socket } = this;
+    this.#isBatched = false;
+    if (socket.destroyed) return;
+    const rest = start + (this.#hasQueuedBytes ? 0 : writeNow(this.#descriptor, bytes, end, start));
+    if (rest === end) return;
+    const copy = Buffer.allocUnsafe(end - rest);
+    copy.set(bytes.subarray(rest, end));
+    socket.write(copy);
+    this.#pooledWrites++;
+    this.#hasQueuedBytes = socket.writableLength > 0;
+  }
+
   close(): void {
     if (this.isHungUp) return;
     this.isHungUp = true;
     this.flush();
+    if (this.#isBatched) sendBatch();
     this.socket.destroySoon();
     if (this.socket.destroyed || this.socket.writableLength === 0) return;
     const timer = setTimeout(() => this.socket.destroy(), lingerMs);
@@ -69,6 +97,7 @@ export class ClientConnection implements Link {
   cut(): void {
     this.isHungUp = true;
     this.out.clear();
+    if (this.#isBatched) sendBatch();
     this.socket.destroy();
   }
 

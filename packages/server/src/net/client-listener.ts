@@ -89,8 +89,8 @@ export class ClientListener {
   }
 
   #listeners(kind: 'plain' | 'secure'): Listeners {
-    const { keepAlive, backlog, secure, sockets } = this.#options;
-    const isBare = kind === 'plain' && secure?.isUnified !== true && sockets.bare !== undefined;
+    const { keepAlive, backlog, secure } = this.#options;
+    const isBare = kind === 'plain' && secure?.isUnified !== true;
     return new Listeners({
       create: () => {
         const options = { pauseOnConnect: true, noDelay: true, keepAlive };
@@ -160,7 +160,7 @@ export class ClientListener {
     const remote = { address: '', family: '', port: 0 };
     handle.getpeername(remote);
     remote.address = plainAddress(remote.address);
-    if (this.#admits(remote.address)) this.#open(this.#options.sockets.bare!(handle, remote), { isSecure: false });
+    if (this.#admits(remote.address)) this.#open(this.#options.sockets.bare(handle, remote), { isSecure: false });
     else handle.close();
   }
 

@@ -37,7 +37,7 @@ export interface Handshake {
 /** Serves accepted sockets, on the main thread or on client threads. */
 export interface Sockets {
   /** Serves a plaintext connection on a raw TCP handle, which avoids the cost of a `Socket`. */
-  bare?(handle: Handle, remote: Remote): Open;
+  bare(handle: Handle, remote: Remote): Open;
   plain(accepted: Socket): Open;
   handshake(accepted: Socket, tlsMode: TlsMode): Handshake;
 }

@@ -20,11 +20,11 @@ export function descriptorOf(socket: Socket): number | undefined {
   return typeof fd === 'number' && fd >= 0 ? fd : undefined;
 }
 
-/** Non-blocking write of bytes[0, length); returns the count written. The stream must have nothing queued. */
-export function writeNow(descriptor: number | undefined, bytes: Uint8Array, length: number): number {
+/** Non-blocking write of bytes[start, end); returns the count written. The stream must have nothing queued. */
+export function writeNow(descriptor: number | undefined, bytes: Uint8Array, end: number, start = 0): number {
   if (descriptor === undefined) return 0;
   try {
-    return writeSync(descriptor, bytes, 0, length);
+    return writeSync(descriptor, bytes, start, end - start);
   } catch {
     return 0; // the socket is full or broken: the caller falls back to socket.write, which handles both
   }

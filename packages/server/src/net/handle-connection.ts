@@ -1,5 +1,5 @@
 // A plaintext client connection on a raw TCP handle. It switches permanently to a `Socket` for a long reply, a partial
-// write or a four-letter word.
+// write or a four-letter word, and can move to a client thread.
 
 import { JuteWriter } from '@corral/protocol';
 import type { Link } from '@corral/core';
@@ -8,6 +8,8 @@ import { ClientConnection, forwardEvents } from './client-connection.ts';
 import { directBytesMax, writeNow } from './direct-write.ts';
 import { bytesRead } from './handles.ts';
 import type { Handle } from './handles.ts';
+import { batchedBytesMax, sendBatch, sendLater } from './send-batch.ts';
+import type { BatchedSender } from './send-batch.ts';
 import { fastSocket, readInto } from './shared-reads.ts';
 import { writeInSteps } from './write-in-steps.ts';
 import { firstCapacity } from './grown-buffers.ts';
@@ -18,15 +20,18 @@ const sparesMax = 256;
 /** Absorbs late writes to closed connections, whose own buffers may already belong to other clients. */
 const discarded = new JuteWriter();
 
-export class HandleConnection implements Link, Client {
+export class HandleConnection implements Link, Client, BatchedSender {
   readonly id: number;
   readonly address: string;
   readonly port: number;
   readonly link = this;
   out = spares.pop() ?? new JuteWriter(firstCapacity);
-  /** The raw TCP handle. Undefined after a close or a switch to `#stream`; `#descriptor` is then invalid too. */
+  /** The raw TCP handle. Undefined after a close or a switch to `#successor`; `#descriptor` is then invalid. */
   #handle: Handle | undefined;
-  #stream: ClientConnection | undefined;
+  /** The link that has taken over the socket: a stream, or a client thread's. It shares `out`. */
+  #successor: Link | undefined;
+  /** True while the send batch holds output of this connection. `#handle` is then defined. */
+  #isBatched = false;
   #isPaused = false;
   readonly #descriptor: number;
   readonly #buffer: Uint8Array;
@@ -50,43 +55,74 @@ export class HandleConnection implements Link, Client {
   }
 
   get backlog(): number {
-    return this.#stream?.backlog ?? 0;
+    return this.#successor?.backlog ?? 0;
+  }
+
+  get isRelayed(): boolean {
+    return this.#successor?.isRelayed === true;
   }
 
   flush(): void {
     const { out } = this;
-    if (this.#stream !== undefined) return this.#stream.flush();
-    if (this.#handle === undefined || out.length === 0) return out.clear();
-    const sent = out.length > directBytesMax ? 0 : writeNow(this.#descriptor, out.bytes, out.length);
-    if (sent === out.length) return out.clear();
-    out.bytes.copyWithin(0, sent, out.length);
-    out.length -= sent;
-    this.#toStream(this.#handle).flush();
+    if (out.length === 0) return;
+    if (this.#isBatched) sendBatch();
+    if (this.#successor !== undefined) return this.#successor.flush(0);
+    if (this.#handle === undefined) return out.clear();
+    if (out.length > directBytesMax) return this.#toStream().flush();
+    this.#isBatched = out.length <= batchedBytesMax;
+    if (this.#isBatched) return sendLater(this, out);
+    this.sendBatched(out.bytes, 0, out.length);
+    out.clear();
+  }
+
+  sendBatched(bytes: Uint8Array, start: number, end: number): void {
+    this.#isBatched = false;
+    const rest = start + writeNow(this.#descriptor, bytes, end, start);
+    if (rest < end) this.#toStream(bytes.slice(rest, end));
   }
 
   async sendText(pieces: Iterable<string>): Promise<void> {
-    const stream = this.#handle === undefined ? this.#stream : this.#toStream(this.#handle);
-    if (stream !== undefined) await writeInSteps(stream.socket, pieces);
+    if (this.#isBatched) sendBatch();
+    const stream = this.#handle === undefined ? this.#successor : this.#toStream();
+    if (stream instanceof ClientConnection) await writeInSteps(stream.socket, pieces);
   }
 
-  #toStream(handle: Handle): ClientConnection {
+  /** Gives the socket to the link that `open` returns. Does nothing if it is paused, closed or already given away. */
+  moveTo(open: () => Link): void {
+    if (this.#handle === undefined || this.#isPaused || this.out.length > 0) return;
+    if (this.#isBatched) sendBatch();
+    if (this.#successor !== undefined) return;
+    this.#release();
+    this.#successor = open();
+    this.out = this.#successor.out;
+  }
+
+  #release(): Handle {
+    const handle = this.#handle!;
     this.#handle = undefined;
     handle.readStop();
+    return handle;
+  }
+
+  #toStream(unsent?: Uint8Array): ClientConnection {
     const onread = readInto(this.#buffer, (bytes, count) => this.#events.received(bytes, 0, count));
-    const socket = fastSocket({ handle, onread });
+    const socket = fastSocket({ handle: this.#release(), onread });
     forwardEvents(socket, this.#events);
     socket[this.#isPaused ? 'pause' : 'resume']();
-    return (this.#stream = new ClientConnection(this.id, socket, this.out));
+    if (unsent !== undefined) socket.write(unsent);
+    return (this.#successor = new ClientConnection(this.id, socket, this.out));
   }
 
   close(): void {
     this.flush();
-    if (this.#stream === undefined) this.cut();
-    else this.#stream.close();
+    if (this.#isBatched) sendBatch();
+    if (this.#successor === undefined) this.cut();
+    else this.#successor.close();
   }
 
   cut(): void {
-    this.#stream?.cut();
+    if (this.#isBatched) sendBatch();
+    this.#successor?.cut();
     this.#handle?.close(() => this.#closed());
     this.#handle = undefined;
   }
@@ -101,13 +137,13 @@ export class HandleConnection implements Link, Client {
   }
 
   pause(): void {
-    this.#stream?.pause();
+    this.#successor?.pause();
     if (!this.#isPaused) this.#handle?.readStop();
     this.#isPaused = true;
   }
 
   resume(): void {
-    this.#stream?.resume();
+    this.#successor?.resume();
     if (this.#isPaused && (this.#handle?.readStart() ?? 0) !== 0) this.cut();
     this.#isPaused = false;
   }

@@ -1,11 +1,14 @@
 // Raw TCP handles of Node, without a `Socket`, whose allocation and collection are half the cost of a new session.
 // These Node internals are undocumented, so they are checked before use; the fallback is ordinary sockets.
 
-import type { Server } from 'node:net';
+import type { Server, Socket } from 'node:net';
 
 export interface Handle {
   readonly fd: number;
   onread: () => void;
+  /** Kept by `Socket`, which calls `readStart` only if this is false. */
+  reading?: boolean;
+  unref(): void;
   useUserBuffer(buffer: Uint8Array): void;
   readStart(): number;
   readStop(): number;
@@ -38,6 +41,14 @@ function findLastRead(): Int32Array | undefined {
   } catch {
     return undefined; // Node's permission model forbids process.binding
   }
+}
+
+/** The TCP or TLS handle of a socket, if this runtime allows reading from it directly. */
+export function handleOf(socket: Socket): Handle | undefined {
+  const handle = (socket as { _handle?: Handle | null })._handle;
+  lastRead ??= findLastRead();
+  const isUsable = typeof handle?.onread === 'function' && typeof handle.useUserBuffer === 'function';
+  return isUsable && lastRead !== undefined ? handle : undefined;
 }
 
 /** Makes a listening server pass on handles instead of emitting 'connection', if this runtime allows it. */

@@ -8,7 +8,7 @@ import { ClientConnection, forwardEvents } from './client-connection.ts';
 import { HandleConnection } from './handle-connection.ts';
 import type { Handle } from './handles.ts';
 import { Pacer } from './pacer.ts';
-import { readAcceptedInto, readBufferBytes, readEvents } from './shared-reads.ts';
+import { readAcceptedInto, readBufferBytes, readSecuredInto } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
 import { NothingSent, acceptTls } from './tls.ts';
 import type { TlsMode } from './tls.ts';
@@ -36,7 +36,7 @@ export class MainSockets implements Sockets {
     const policy = { isUnified: tlsMode === 'either', refusals: tlsRefusals, admitsProbe: true, pacer: this.#pacer };
     const done = acceptTls(accepted, this.#tls!, policy).then(({ socket, ...tlsInfo }) => {
       if (socket.destroyed) throw new NothingSent();
-      return { tlsInfo, open: opener(socket, (received) => readEvents(socket, received)) };
+      return { tlsInfo, open: opener(socket, (received) => readSecuredInto(this.#readBuffer, socket, received)) };
     });
     return { caller: accepted, done };
   }

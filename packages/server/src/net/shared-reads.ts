@@ -3,6 +3,7 @@
 
 import { Socket } from 'node:net';
 import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
+import { bytesRead, handleOf } from './handles.ts';
 
 /** Size of the buffer that all client sockets of a thread share. */
 export const readBufferBytes = 65536;
@@ -39,7 +40,28 @@ export function readAcceptedInto(buffer: Uint8Array, accepted: Socket, received:
 }
 
 /**
- * Reads through 'data' events, for sockets that cannot use the shared buffer, such as TLS sockets. Passes a plain
+ * Reads into `buffer` from a socket that has finished a handshake. Bytes bypass the stream unless it is paused or still
+ * holds earlier ones; it also keeps handling errors and the end of the input.
+ */
+export function readSecuredInto(buffer: Uint8Array, socket: Socket, received: Received): Socket {
+  const handle = handleOf(socket);
+  if (handle === undefined) return readEvents(socket, received);
+  const reportEnd = handle.onread.bind(handle);
+  handle.useUserBuffer(buffer);
+  handle.onread = () => {
+    const count = bytesRead();
+    if (count <= 0) return reportEnd();
+    if (socket.destroyed) return;
+    if (socket.readableFlowing === true && socket.readableLength === 0) return void received(buffer, count);
+    if (socket.push(buffer.slice(0, count))) return;
+    handle.reading = false;
+    handle.readStop();
+  };
+  return readEvents(socket, received);
+}
+
+/**
+ * Reads through 'data' events, for sockets that cannot use the shared buffer. Passes a plain
  * Uint8Array rather than a Buffer, as shared-buffer reads do.
  */
 export const readEvents = (socket: Socket, received: Received): Socket =>

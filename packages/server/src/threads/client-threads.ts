@@ -1,4 +1,5 @@
-// Starts and stops the client threads, and assigns each accepted socket to the thread with the fewest.
+// Starts and stops the client threads, and assigns sockets to the thread with the fewest: TLS sockets when they are
+// accepted, plaintext sockets once they only read.
 
 import type { Socket } from 'node:net';
 import { getAsset, isSea } from 'node:sea';
@@ -7,12 +8,16 @@ import { Worker } from 'node:worker_threads';
 import { ThreadHub, Versions } from '@corral/core';
 import type { ThreadChannel } from '@corral/core';
 import { remoteOf } from '../net/client.ts';
-import type { ClientEvents, Handshake, Open, Sockets } from '../net/client.ts';
+import type { ClientEvents, Handshake, Open, Remote, Sockets } from '../net/client.ts';
+import { HandleConnection } from '../net/handle-connection.ts';
+import type { Handle } from '../net/handles.ts';
+import { readBufferBytes } from '../net/shared-reads.ts';
 import { NothingSent } from '../net/tls.ts';
 import type { TlsMode } from '../net/tls.ts';
 import type { Tls } from '../security/tls-context.ts';
-import { Descriptors } from './descriptors.ts';
+import { Descriptors, takeHandle } from './descriptors.ts';
 import type { Outcome, ThreadData, ToMain, ToThread } from './messages.ts';
+import { readStreak, streakMin } from './read-streak.ts';
 import { RemoteClient } from './remote-client.ts';
 import { Transit } from './transit.ts';
 
@@ -85,6 +90,7 @@ export class ClientThreads implements Sockets {
   readonly #options: ThreadOptions;
   readonly #versions = new SharedArrayBuffer(Versions.bytes);
   readonly #descriptors = new Descriptors();
+  readonly #readBuffer = new Uint8Array(readBufferBytes);
   #threads: Thread[] = [];
   #serial = 0;
 
@@ -102,13 +108,26 @@ export class ClientThreads implements Sockets {
     await Promise.all(this.#threads.map(({ ready }) => ready));
   }
 
+  bare(handle: Handle, remote: Remote): Open {
+    return (id, events) => {
+      let streak = 0;
+      const received: ClientEvents['received'] = (bytes, start, end) => {
+        streak = readStreak(streak, bytes, start, end);
+        events.received(bytes, start, end);
+        if (streak >= streakMin) connection.moveTo(() => this.#handOver(remote, handle, 'plain').open(id, events).link);
+      };
+      const connection = new HandleConnection(id, handle, remote, this.#readBuffer, { ...events, received });
+      return connection;
+    };
+  }
+
   plain(accepted: Socket): Open {
-    return this.#handOver(accepted, 'plain').open;
+    return this.#handOver(remoteOf(accepted), takeHandle(accepted), 'plain').open;
   }
 
   handshake(accepted: Socket, tlsMode: TlsMode): Handshake {
     const { remoteAddress } = accepted;
-    const { thread, serial, open } = this.#handOver(accepted, tlsMode);
+    const { thread, serial, open } = this.#handOver(remoteOf(accepted), takeHandle(accepted), tlsMode);
     let isAborted = false;
     const destroy = (): void => {
       isAborted = true;
@@ -127,14 +146,17 @@ export class ClientThreads implements Sockets {
     return { caller: { remoteAddress, destroy, on: ignore }, done };
   }
 
-  #handOver(accepted: Socket, tlsMode: TlsMode | 'plain'): { thread: Thread; serial: number; open: Open } {
+  #handOver(
+    remote: Remote,
+    handle: Handle,
+    tlsMode: TlsMode | 'plain',
+  ): { thread: Thread; serial: number; open: Open } {
     const thread = this.#threads.reduce((least, one) => (one.sockets.size < least.sockets.size ? one : least));
     // Serial numbers wrap around at 2^32, so skip those still in use.
     do this.#serial = (this.#serial + 1) | 0;
     while (thread.sockets.has(this.#serial));
     const serial = this.#serial;
-    const remote = remoteOf(accepted);
-    const { fd, closed } = this.#descriptors.detach(accepted);
+    const { fd, closed } = this.#descriptors.detach(handle);
     thread.sockets.set(serial, closed);
     if (tlsMode !== 'plain') this.#shareKeys(thread);
     thread.post({ kind: 'take', serial, fd, tlsMode });

@@ -6,11 +6,14 @@
 import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { devNull } from 'node:os';
+import type { Handle } from '../net/handles.ts';
 
-interface Handle {
-  readonly fd: number;
-  unref(): void;
-  close(): void;
+/** Removes the handle from a socket that was accepted with `pauseOnConnect`. */
+export function takeHandle(accepted: Socket): Handle {
+  const holder = accepted as Socket & { _handle: Handle | null };
+  const handle = holder._handle!;
+  holder._handle = null;
+  return handle;
 }
 
 const sweepEveryMin = 32;
@@ -26,12 +29,9 @@ export class Descriptors {
     return [...this.#spent.values()].reduce((count, handles) => count + handles.length, 0);
   }
 
-  /** Takes the descriptor from a socket that was accepted with `pauseOnConnect`. Call `closed` once its new owner has closed it. */
-  detach(accepted: Socket): { readonly fd: number; readonly closed: () => void } {
-    const holder = accepted as Socket & { _handle: Handle | null };
-    const handle = holder._handle!;
+  /** Takes the descriptor from a handle that is not reading. Call `closed` once its new owner has closed it. */
+  detach(handle: Handle): { readonly fd: number; readonly closed: () => void } {
     const { fd } = handle;
-    holder._handle = null;
     handle.unref();
     return { fd, closed: () => this.#retire(fd, handle) };
   }

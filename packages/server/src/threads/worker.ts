@@ -10,7 +10,8 @@ import { ClientThread, Versions } from '@corral/core/threads';
 import { tlsRefusals } from '@corral/protocol';
 import { ClientConnection } from '../net/client-connection.ts';
 import { Pacer } from '../net/pacer.ts';
-import { fastSocket, readBufferBytes, readEvents, readInto } from '../net/shared-reads.ts';
+import { sendBatch } from '../net/send-batch.ts';
+import { fastSocket, readBufferBytes, readInto, readSecuredInto } from '../net/shared-reads.ts';
 import type { Received } from '../net/shared-reads.ts';
 import { NothingSent, acceptTls } from '../net/tls.ts';
 import type { TlsMode } from '../net/tls.ts';
@@ -67,7 +68,7 @@ async function handshake(serial: number, raw: Socket, tlsMode: TlsMode): Promise
     });
     if (socket.destroyed) throw new NothingSent();
     post({ kind: 'opened', serial, tlsInfo });
-    serve(serial, (received) => readEvents(socket, received));
+    serve(serial, (received) => readSecuredInto(readBuffer, socket, received));
   } catch (error) {
     raw.destroy();
     sockets.delete(serial);
@@ -103,6 +104,7 @@ port.on('message', (message: ToThread) => {
     const context = createSecureContext(message.options);
     tls = { ...message.tls, context: () => context, contextOptions: () => message.options };
   } else {
+    sendBatch();
     for (const socket of sockets.values()) socket.destroy();
     port.close();
   }

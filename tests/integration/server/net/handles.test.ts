@@ -51,14 +51,29 @@ describe.each(['HandleConnection', 'ClientConnection'])('%s', (kind) => {
     return { seen, pair };
   }
 
-  test('a paused client that falls behind stays paused, and no byte is lost in either direction', async () => {
+  test.each(['close', 'cut'] as const)('batched replies reach their own clients, in order, before %s', async (end) => {
+    const { pair } = await listening();
+    const pairs = [await pair(), await pair(), await pair()];
+    const replyOf = (client: number, length: number) => `${client}:${length}`.padEnd(length, '.');
+    const lengths = [10, 20, 3000, 30, 20_000, 40];
+    for (const length of lengths)
+      pairs.forEach(({ link }, client) => {
+        link.out.raw(Buffer.from(replyOf(client, length)));
+        link.flush(0);
+      });
+    for (const { link } of pairs) link[end]();
+    for (const [client, { socket }] of pairs.entries())
+      expect(await text(socket)).toBe(lengths.map((length) => replyOf(client, length)).join(''));
+  });
+
+  test.each([997, 9973])('a paused, slow client stays paused and loses no reply of %i bytes', async (length) => {
     const { seen, pair } = await listening();
     const { socket, link } = await pair();
     link.pause();
     socket.write('held back');
     let sent = '';
     for (let i = 0; link.backlog < 200_000; i++) {
-      const reply = String(i).padEnd(9973, '.');
+      const reply = String(i).padEnd(length, '.');
       sent += reply;
       link.out.raw(Buffer.from(reply));
       link.flush(0);
@@ -75,6 +90,8 @@ describe.each(['HandleConnection', 'ClientConnection'])('%s', (kind) => {
   test.each(['end', 'resetAndDestroy'] as const)('after %s, nothing reaches the next client', async (leave) => {
     const { seen, pair } = await listening();
     const old = await pair();
+    old.link.out.raw(Buffer.from('batched'));
+    old.link.flush(0);
     old.socket.resume()[leave]();
     await until(() => seen.closed > 0);
     const next = await pair();

@@ -214,15 +214,15 @@ export const processProofs: Proofs = {
   maxClientCnxns: proof({ 2: 2, 0: 3 }, alone(admitted)),
   maxCnxns: proof({ 2: 2, 0: 3 }, alone(admitted)),
   threads: proof(
-    { 0: 'HandleConnection', 1: 'ThreadLink' },
+    { 0: false, 1: true },
     alone(async ({ port, server }) => {
       const client = await WireClient.open(port);
       const [{ link }] = server.host.engine.inspect().connections.values();
+      for (let reads = 0; reads < 300; reads++) await client.call('exists', { path: '/', watch: false });
       client.socket.destroy();
-      return link.constructor.name;
+      return link.isRelayed;
     }),
   ),
-
   dataDir: proof(
     { 'DIR/a': 'a', 'DIR/b': 'b' },
     alone((_, dir) => readdirSync(dir).join()),

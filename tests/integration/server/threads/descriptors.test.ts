@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { Descriptors } from '../../../../packages/server/src/threads/descriptors.ts';
+import { Descriptors, takeHandle } from '../../../../packages/server/src/threads/descriptors.ts';
 
 it('a stale handle is closed only while no file uses its descriptor number', async () => {
   const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
@@ -14,7 +14,7 @@ it('a stale handle is closed only while no file uses its descriptor number', asy
   onTestFinished(() => void (client.destroy(), server.close()));
   const [accepted] = (await once(server, 'connection')) as [Socket];
   const descriptors = new Descriptors();
-  const { fd, closed } = descriptors.detach(accepted);
+  const { fd, closed } = descriptors.detach(takeHandle(accepted));
   closeSync(fd);
   const files: number[] = [];
   while (!files.includes(fd)) files.push(openSync(fileURLToPath(import.meta.url), 'r'));
@@ -33,7 +33,7 @@ it('waves of connections leave no more handles behind than one wave has', async 
     const sockets = Array.from({ length: 200 }, () => {
       const fd = openSync(devNull, 'r');
       const _handle = { fd, unref: () => undefined, close: () => closeSync(fd) };
-      return descriptors.detach({ _handle } as unknown as Socket);
+      return descriptors.detach(takeHandle({ _handle } as unknown as Socket));
     });
     for (const { fd, closed } of sockets) {
       closeSync(fd);

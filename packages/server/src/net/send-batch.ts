@@ -1,0 +1,47 @@
+// Holds short replies until the end of the event loop turn, and sends them back to back. Alternating between requests and
+// system calls costs a quarter of the throughput, because each evicts the other from the CPU caches.
+
+import { JuteWriter } from '@corral/protocol';
+
+export interface BatchedSender {
+  /** Sends bytes[start, end), which are valid only during the call. Must not add to the batch. */
+  sendBatched(bytes: Uint8Array, start: number, end: number): void;
+}
+
+/** Longer output is sent at once: copying it would cost more than batching saves. */
+export const batchedBytesMax = 2048;
+/** A full batch is sent at once, which bounds the delay of its first reply. */
+const sendersMax = 64;
+
+const held = new JuteWriter(sendersMax * batchedBytesMax);
+const senders: (BatchedSender | undefined)[] = [];
+/** The offset in `held` at which each sender's bytes end. */
+const ends: number[] = [];
+let count = 0;
+let isScheduled = false;
+
+/** Moves the content of `out` into the batch. */
+export function sendLater(sender: BatchedSender, out: JuteWriter): void {
+  held.rawFrom(out.bytes, 0, out.length);
+  out.clear();
+  senders[count] = sender;
+  ends[count++] = held.length;
+  if (count === sendersMax) return sendBatch();
+  if (!isScheduled) setImmediate(endOfTurn);
+  isScheduled = true;
+}
+
+/** Sends the batch now. A sender in it must call this before it writes or closes, to keep its bytes in order. */
+export function sendBatch(): void {
+  for (let i = 0; i < count; i++) {
+    senders[i]!.sendBatched(held.bytes, i === 0 ? 0 : ends[i - 1], ends[i]);
+    senders[i] = undefined;
+  }
+  count = 0;
+  held.clear();
+}
+
+function endOfTurn(): void {
+  isScheduled = false;
+  sendBatch();
+}
