@@ -25,4 +25,5 @@ export type { Outage, SessionEnd, SessionSummary, SessionView, Visit } from './a
 export { durationText, endOf, serverText, verdictOf } from './verdict.ts';
 export type { Verdict } from './verdict.ts';
 export type { Autopsy } from './routes/sessions.ts';
+export type { Deletion, PastValue, RestorePlan, Revision } from './routes/past.ts';
 export type { Setting } from './routes/settings.ts';

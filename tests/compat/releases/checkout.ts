@@ -9,7 +9,13 @@ import type * as Cli from '@corral/cli';
 import type { ServerOptions } from '../../harness/server.ts';
 
 const published = ['client', 'recipes', 'testing', 'server', 'cli'];
-const unpublished = ['@corral/server/cluster', '@corral/server/embedded', '@corral/server/text'];
+const unpublished = [
+  '@corral/server/cluster',
+  '@corral/server/embedded',
+  '@corral/server/history',
+  '@corral/server/moment',
+  '@corral/server/text',
+];
 
 export function entryPoints(checkout: string): { name: string; types: string; code: string }[] {
   const all = published.flatMap((name) => {

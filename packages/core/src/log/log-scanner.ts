@@ -71,10 +71,12 @@ export class LogScanner {
   readonly #source: LogSource;
   #window: Uint8Array = new Uint8Array(0);
   #windowAt = 0;
-  #at = logHeaderBytes;
+  #at: number;
   #end: LogEnd | undefined;
 
-  constructor(source: LogSource) {
+  /** `from` is the offset of the first record to read. */
+  constructor(source: LogSource, from: number = logHeaderBytes) {
+    this.#at = from;
     this.#source = source;
     if (source.size === 0) {
       this.#end = { kind: 'empty', offset: 0 };

@@ -16,7 +16,8 @@ export async function readSnapshotFile(file: string, sink: SnapshotSink): Promis
   return reader.finish();
 }
 
-async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
+/** Yields the uncompressed content of a snapshot. */
+export async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
   const extension = path.extname(file).toLowerCase();
   if (extension === '.snappy') {
     // Only Apache writes snappy. It is decompressed on the main thread, so yield after each block.

@@ -1,11 +1,12 @@
-// The AdminServer commands that always need an identity: snapshot, txn_log, restore and hand_over. The checks run in
-// Apache's order: identity, method, enabled, rate limit. Anything unexpected is refused.
+// The AdminServer commands that always need an identity. The checks run in Apache's order: identity, method, enabled,
+// rate limit. Anything unexpected is refused.
 
 import { ProtocolError, formatZxid, isSafeZxid } from '@corral/protocol';
 
 import type { Authorization, Credential, ServerStatus, TakenSnapshot } from '../../status/server-status.ts';
 import { tooManyGuesses } from '../../security/login-throttle.ts';
 import type { Fields } from './json.ts';
+import { serveStoredSnapshots } from './stored-snapshots.ts';
 
 export const privileged = [
   { name: 'hand_over', meaning: 'Transfers leadership to another member. Not in Apache.', aliases: [], method: 'POST' },
@@ -19,6 +20,13 @@ export const privileged = [
     name: 'snapshot',
     meaning: 'Takes a snapshot and sends it; with `streaming=false` it stays in the data directory.',
     aliases: ['snap'],
+    method: 'GET',
+  },
+  {
+    name: 'stored_snapshots',
+    meaning:
+      'Lists the snapshots in the data directory, or with `zxid` sends one, for `corral history`. Not in Apache.',
+    aliases: [],
     method: 'GET',
   },
   {
@@ -52,7 +60,11 @@ export type Outcome =
   | { readonly kind: 'fields'; readonly fields: Fields; readonly headers?: Readonly<Record<string, string>> }
   | { readonly kind: 'refused'; readonly status: number; readonly error: string }
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly headers: Readonly<Record<string, string>> }
-  | { readonly kind: 'stream'; readonly snapshot: TakenSnapshot; readonly headers: Readonly<Record<string, string>> };
+  | {
+      readonly kind: 'stream';
+      readonly snapshot: Pick<TakenSnapshot, 'read'>;
+      readonly headers: Readonly<Record<string, string>>;
+    };
 
 /** Minimum interval between leader handovers. */
 const handOverPauseMs = 10_000;
@@ -92,6 +104,7 @@ export async function runPrivileged(
   if (call.name === 'hand_over') return handOver(facts, limiter);
   if (call.name === 'txn_log') return txnLog(facts, call.query);
   const { config, metrics } = facts;
+  if (call.name === 'stored_snapshots') return serveStoredSnapshots(config, call.query['zxid']);
   const enabled = call.name === 'snapshot' ? config.adminSnapshotEnabled : config.adminRestoreEnabled;
   if (!enabled) return refused(503, `${call.name} command is disabled`);
   if (!config.serializeLastProcessedZxid) return refused(500, 'serializeLastProcessedZxid.enabled is false');

@@ -134,11 +134,25 @@ function partOf(operation: Operation, call: Call): { readonly row: OpRow; readon
 }
 
 const valuesPerOperation = 4;
+const weightOf = ({ length }: readonly unknown[]): number => length * valuesPerOperation * bytesPerValue;
 
 async function multi(call: Call, operations: readonly Operation[]): Promise<RouteOutput<'POST /multi'>> {
-  const weight = operations.length * valuesPerOperation * bytesPerValue;
-  await pauseIfLarge(weight);
-  const parts = operations.map((operation) => partOf(operation, call));
+  await pauseIfLarge(weightOf(operations));
+  const parts = operations.map((operation) => ({ ...partOf(operation, call), path: operation.path }));
+  const { results, zxid } = await sendMulti(call, parts);
+  return {
+    results: results.map(({ path, stat }, at) => ({
+      op: operations[at].op,
+      path,
+      ...(stat && { stat: statJson(stat) }),
+    })),
+    zxid: formatZxid(zxid),
+  };
+}
+
+/** Rejects with the problem of the operation that failed. */
+export async function sendMulti(call: Call, parts: readonly { row: OpRow; request: unknown; path: string }[]) {
+  const weight = weightOf(parts);
   const write = (to: JuteWriter): void => {
     for (const { row, request } of parts) {
       records.multiHeader.write(to, { type: row.code, done: false, err: -1 });
@@ -147,14 +161,14 @@ async function multi(call: Call, operations: readonly Operation[]): Promise<Rout
     records.multiHeader.write(to, { type: -1, done: true, err: -1 });
   };
   const { response, zxid } = await call.session.send(opcodes.multi, write, { weight });
-  const results = operations.map(({ op, path }, index) => {
-    const result = resultOf(response, parts[index].row);
+  const results = parts.map(({ row, path }, index) => {
+    const result = resultOf(response, row);
     // In a failed multi, the operations before the failing one have code 0, so the first error is the cause.
     if (result.code !== errorCodes.Ok) throw problemOfCode(result.code, path, index);
-    return { op, path: result.path ?? path, ...(result.stat && { stat: statJson(result.stat) }) };
+    return { path: result.path ?? path, stat: result.stat };
   });
   await pauseIfLarge(weight);
-  return { results, zxid: formatZxid(zxid) };
+  return { results, zxid };
 }
 
 function resultOf(from: JuteReader, row: OpRow): { code: number; path?: string; stat?: Stat } {

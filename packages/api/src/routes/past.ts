@@ -1,0 +1,143 @@
+// Routes that replay the snapshots and logs: the changes of a node, deleted nodes, and restores.
+
+import { z } from 'zod';
+import type { RouteTable } from '../route.ts';
+import { aclEntry, clientLabel, content, count, limit, nodeKind, path, sessionId, time, zxid } from '../values.ts';
+
+const moment = z
+  .string()
+  .max(64)
+  .meta({ description: 'A zxid, an ISO 8601 time with its zone, or an age such as `10m`', examples: ['10m'] });
+
+const pastValue = z
+  .object({
+    ...content,
+    bytes: count.describe('The full length of the data'),
+    truncated: z.boolean().describe('True if `data` holds only the beginning'),
+    version: z.int32(),
+    kind: nodeKind,
+    acl: z.array(aclEntry).describe('The first 100 entries, without the hashes of passwords'),
+  })
+  .meta({ id: 'PastValue' });
+export type PastValue = z.output<typeof pastValue>;
+
+const values = {
+  before: pastValue.nullable().describe('Null if the node does not exist, or the caller may not read it'),
+  after: pastValue.nullable().describe('Null if the node does not exist, or the caller may not read it'),
+};
+
+const author = {
+  zxid,
+  time,
+  session: sessionId.describe('0x0 for a transaction initiated by the server'),
+  client: clientLabel.nullable(),
+};
+
+const revision = z
+  .object({
+    ...author,
+    previous: zxid.describe('The zxid before this transaction. Restore to it to get `before` back'),
+    cause: z.enum(['request', 'sessionEnd', 'restore']),
+    op: z.enum(['create', 'setData', 'setAcl', 'delete']),
+    path: z.string(),
+    ...values,
+  })
+  .meta({ id: 'Revision' });
+export type Revision = z.output<typeof revision>;
+
+const deletion = z
+  .object({
+    ...author,
+    previous: zxid.describe('The zxid before the first transaction of the recursive delete. Restore to it'),
+    path: z.string().describe('The top of the deleted subtree'),
+    nodes: count.describe('The number of deleted nodes, including `path`'),
+  })
+  .meta({ id: 'Deletion' });
+export type Deletion = z.output<typeof deletion>;
+
+const gaps = z
+  .array(z.object({ after: zxid, upTo: zxid, reason: z.string() }))
+  .describe('Searched ranges whose transactions this server does not have. Changes in them are not listed');
+
+const restoreTarget = {
+  path,
+  at: moment,
+  recursive: z.boolean().default(true).describe('False restores the node alone, and leaves its children as they are'),
+};
+
+const restorePlan = z
+  .object({
+    id: z.string().describe('Identifies the steps and the versions that they expect; `POST /history/restore` takes it'),
+    at: zxid,
+    steps: z
+      .array(
+        z.object({
+          op: z.enum(['create', 'setData', 'setAcl', 'delete', 'advanceSequence']),
+          path: z.string(),
+          ...values,
+        }),
+      )
+      .describe('The first 200 steps'),
+    totals: z.object({ create: count, setData: count, setAcl: count, delete: count, advanceSequence: count }),
+    transactions: count.describe('The restore is atomic if this is 1'),
+    skipped: z
+      .array(z.object({ path: z.string(), reason: z.enum(['ephemeral', 'inUse', 'sequence']) }))
+      .describe(
+        'The first 200 things that cannot be restored: an ephemeral node, the absence of a node that is or holds a ' +
+          'live ephemeral node, or the sequence counter of a parent',
+      ),
+    skippedTotal: count,
+  })
+  .meta({ id: 'RestorePlan' });
+export type RestorePlan = z.output<typeof restorePlan>;
+
+export const pastRoutes = {
+  'GET /history': {
+    id: 'listRevisions',
+    summary: 'The changes of a node or subtree, newest first, with their clients and the old and new values',
+    description: 'The ACLs and access rules of that time apply, and also the present ones.',
+    needs: 'inspect',
+    query: z.strictObject({
+      path,
+      recursive: z.boolean().default(false),
+      since: moment.optional(),
+      cursor: z.string().min(1).max(256).optional().describe('`next` of the previous page'),
+      limit: limit(50, 500),
+    }),
+    response: z.object({
+      revisions: z.array(revision),
+      next: z.string().nullable().describe('The cursor of the next page, which may be empty; null on the last page'),
+      gaps,
+    }),
+  },
+  'GET /history/deleted': {
+    id: 'listDeletions',
+    summary: 'Deleted nodes at or below a path, newest first',
+    description: 'A recursive delete is one entry. Ephemeral nodes and nodes that exist again are left out.',
+    needs: 'inspect',
+    query: z.strictObject({ path, since: moment.optional(), limit: limit(50, 500) }),
+    response: z.object({
+      deletions: z.array(deletion),
+      truncated: z.boolean().describe('True if there are older deletions; a longer `path` finds them'),
+      gaps,
+    }),
+  },
+  'GET /history/restore': {
+    id: 'planRestore',
+    summary: 'The steps that would return a node or subtree to an earlier state',
+    description: 'Data and ACLs come back. Ephemeral nodes, zxids, timestamps and versions do not.',
+    needs: 'inspect',
+    query: z.strictObject(restoreTarget),
+    response: restorePlan,
+  },
+  'POST /history/restore': {
+    id: 'restore',
+    summary: "Apply a restore plan, with the caller's permissions",
+    description:
+      'Also needs `inspect`. Responds with 409 if an affected node has changed since the plan. If a restore of ' +
+      'several transactions is interrupted, a new plan has the remaining steps.',
+    needs: 'write',
+    body: z.strictObject({ ...restoreTarget, at: zxid, plan: z.string().max(64).describe('`id` of the plan') }),
+    response: z.object({ steps: count, transactions: count }),
+  },
+} as const satisfies RouteTable;

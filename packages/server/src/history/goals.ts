@@ -1,0 +1,110 @@
+// Reads from the history what an undo or a restore has to achieve. plan.ts compares that with the live tree.
+
+import { setImmediate } from 'node:timers/promises';
+import type { Txn } from '@corral/core';
+import { formatZxid, systemPaths } from '@corral/protocol';
+import { HistoryError } from './archive.ts';
+import type { Archive } from './archive.ts';
+import { LogWalk, isEpochStart } from './log-walk.ts';
+import { causeOf, nodeAt, pathsFrom, writesOf } from './nodes.ts';
+import type { NodeState, Revision } from './nodes.ts';
+import type { PastTree } from './past-tree.ts';
+import { treeAt, zxidAt } from './replay.ts';
+import { ancestorsOf, isWithin, nodesScope, subtreeScope } from './scope.ts';
+
+export interface Target {
+  /** The node to bring back; undefined to delete it. */
+  readonly node: NodeState | undefined;
+  /** Restricts the target: to the data, to the ACL, or, for an ancestor, to its existence or to nothing. */
+  readonly only?: 'data' | 'acl' | 'existence' | 'nothing' | undefined;
+  /** The only live state that may be replaced; null if the node must not exist. By default any state may be. */
+  readonly expected?: NodeState | null;
+}
+
+export interface Goal {
+  /** The zxid of the state that comes back. */
+  readonly at: number;
+  /** By path, parents first. */
+  readonly targets: ReadonlyMap<string, Target>;
+  /** Live nodes below this path that are not targets get deleted. */
+  readonly prunes?: string | undefined;
+}
+
+interface Restore {
+  readonly path: string;
+  readonly at: number;
+  /** `missing` creates the missing nodes of the subtree, and changes no other. */
+  readonly extent: 'node' | 'subtree' | 'missing';
+  /** Called for each node that is read. Throws to refuse the restore. */
+  readonly check?: (path: string, past: PastTree) => void;
+}
+
+/** Nodes that are processed in one turn of the event loop. */
+export const nodesPerTurn = 256;
+
+export const isSystemPath = (path: string): boolean => isWithin(path, systemPaths.zookeeper);
+
+function refuseSystemPath(path: string): void {
+  if (isSystemPath(path))
+    throw new HistoryError(
+      'conflict',
+      `${path} belongs to the server and is not restored; use corral quota, corral access or corral cluster reconfig`,
+    );
+}
+
+export async function restoreGoal(archive: Archive, { path: top, at, extent, check }: Restore): Promise<Goal> {
+  refuseSystemPath(top);
+  const past = await treeAt(archive, subtreeScope(top, extent === 'node' ? 0 : Infinity), at);
+  const targets = new Map<string, Target>();
+  for (const path of ancestorsOf(top)) {
+    check?.(path, past);
+    targets.set(path, { node: nodeAt(past.tree, path), only: 'existence' });
+  }
+  for (const path of pathsFrom(past.tree, top)) {
+    if (isSystemPath(path)) continue;
+    check?.(path, past);
+    targets.set(path, { node: nodeAt(past.tree, path), ...(extent === 'missing' && { expected: null }) });
+    if (targets.size % nodesPerTurn === 0) await setImmediate();
+  }
+  // A mistyped moment must not delete the whole subtree.
+  if (!targets.has(top))
+    throw new HistoryError('notFound', `${top} did not exist at ${formatZxid(at)}, so there is nothing to restore`);
+  return { at, targets, prunes: extent === 'subtree' ? top : undefined };
+}
+
+const undone = { setData: 'data', setAcl: 'acl', create: undefined, delete: undefined } as const;
+
+/** The inverse of one transaction, which expects its nodes as the transaction left them. */
+export async function undoGoal(archive: Archive, zxid: number): Promise<Goal & { readonly revisions: Revision[] }> {
+  const { txn, previous } = await txnAt(archive, zxid);
+  const refusal = (why: string): Error => new HistoryError('conflict', `cannot undo ${formatZxid(zxid)}: ${why}`);
+  if (causeOf(txn) === 'sessionEnd') throw refusal('it ended a session, and ephemeral nodes cannot come back');
+  if (causeOf(txn) === 'restore')
+    throw refusal(
+      `it is itself an undo or restore; corral restore PATH --at ${formatZxid(previous)} returns to the state before it`,
+    );
+  const paths = new Set(writesOf(txn).map(({ path }) => path));
+  paths.forEach(refuseSystemPath);
+  const past = await treeAt(archive, nodesScope(paths), previous);
+  const targets = new Map<string, Target>();
+  for (const path of new Set([...paths].flatMap(ancestorsOf)))
+    targets.set(path, { node: nodeAt(past.tree, path), only: 'nothing' });
+  const revisions: Revision[] = [];
+  await past.advance(zxid, { changed: (revision) => void revisions.push(revision) });
+  if (revisions.length === 0) throw refusal('it changed no node');
+  for (const { path, op, before, after } of revisions)
+    targets.set(path, { node: before, only: undone[op], expected: after ?? null });
+  return { at: previous, targets: new Map([...targets].sort(([a], [b]) => (a < b ? -1 : 1))), revisions };
+}
+
+async function txnAt(archive: Archive, zxid: number): Promise<{ txn: Txn; previous: number }> {
+  await zxidAt(archive, { zxid });
+  const base = archive.snapshots.findLast((snapshot) => snapshot.zxid < zxid);
+  if (isEpochStart(zxid))
+    throw new HistoryError('notFound', `${formatZxid(zxid)} is the start of an epoch, not a transaction`);
+  if (base === undefined)
+    throw new HistoryError('notFound', `the state before ${formatZxid(zxid)} is before the retained history`);
+  const walk = new LogWalk(archive, base.zxid, zxid);
+  await walk.run(() => true);
+  return { txn: walk.decode().txn, previous: walk.previous };
+}

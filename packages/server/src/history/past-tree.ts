@@ -1,0 +1,188 @@
+// The nodes of one scope at a past zxid. The core's tree applies the transactions, as it does in recovery.
+
+import { randomInt } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { RestoredState, accessPath, txnHeaderBytes, txnKinds } from '@corral/core';
+import type { AccessRules, TxnHeader } from '@corral/core';
+import { byteText, opcodes, parentPath, systemPaths } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import { GapError, HistoryError, readSnapshot } from './archive.ts';
+import type { Archive, StoredSnapshot } from './archive.ts';
+import { LogWalk, isEpochStart } from './log-walk.ts';
+import { causeOf, nodeAt, writesOf } from './nodes.ts';
+import type { NodeTxn, Revision, Tree } from './nodes.ts';
+import { leadsToRules, matches } from './scope.ts';
+import type { Scope } from './scope.ts';
+
+export interface Listener {
+  /** Called before a node changes. False leaves the change out. */
+  readonly shows?: ((path: string, past: PastTree) => boolean) | undefined;
+  readonly changed: (revision: Revision, past: PastTree) => void;
+}
+
+/** Memory of a node apart from its path and data. */
+const nodeBytes = 150;
+
+/** The transaction types whose body begins with the path of the node that they change. */
+const writeTypes = new Set(
+  [...txnKinds].filter(([, kind]) => ['create', 'delete', 'setData', 'setAcl'].includes(kind)).map(([type]) => type),
+);
+
+/** An empty state for a replay. No session expires in it, so the tick time is arbitrary. */
+export function replayState(ttlNodes: Archive['ttlNodes']): RestoredState {
+  const types = { extendedTypes: ttlNodes !== 'off', emulate353: ttlNodes === '3.5.3' };
+  return new RestoredState({ tickMs: 2000, seed: randomInt(2 ** 31), crc32, ...types });
+}
+
+export class PastTree {
+  readonly #archive: Archive;
+  readonly #scope: Scope;
+  readonly #state: RestoredState;
+  #zxid = 0;
+  /** The last transaction that did not fit the tree. */
+  #lastMisfit = 0;
+  /** Apache's snapshots are fuzzy: they may contain parts of the transactions up to this zxid. */
+  exactFrom = 0;
+
+  private constructor(archive: Archive, scope: Scope) {
+    this.#archive = archive;
+    this.#scope = scope;
+    this.#state = replayState(archive.ttlNodes);
+    // Quota usage cannot be computed from a part of the tree.
+    this.#state.tree.observers = [this.#state.access];
+  }
+
+  /** Undefined if the snapshot is unreadable. */
+  static async load(archive: Archive, scope: Scope, snapshot: StoredSnapshot): Promise<PastTree | undefined> {
+    const first = new PastTree(archive, scope);
+    const outcome = await first.#load(snapshot);
+    if (outcome !== 'end unknown') return outcome && first;
+    // ZooKeeper 3.5 does not record when a snapshot ended. A trial replay finds the transactions that it already has.
+    const [newest, next] = [first.exactFrom, archive.snapshots.find(({ zxid }) => zxid > snapshot.zxid)];
+    first.exactFrom = Infinity;
+    await first.advance(next?.zxid ?? archive.lastZxid).catch((error: unknown) => {
+      if (!(error instanceof GapError)) throw error;
+    });
+    const second = new PastTree(archive, scope);
+    if ((await second.#load(snapshot)) === undefined) return undefined;
+    second.exactFrom = Math.max(newest, first.#lastMisfit);
+    return second;
+  }
+
+  get tree(): Tree {
+    return this.#state.tree;
+  }
+
+  get rules(): AccessRules | undefined {
+    return this.#state.access.rules;
+  }
+
+  /** Replays the log up to a zxid. Throws HistoryError, after which the tree is unusable. */
+  async advance(upTo: number, listener?: Listener): Promise<void> {
+    await new LogWalk(this.#archive, this.#zxid, upTo).run((record) => {
+      if (this.#isAffectedBy(record)) this.#apply(record, record.zxid > this.exactFrom ? listener : undefined);
+      return true;
+    });
+    this.#zxid = upTo;
+  }
+
+  async #load(snapshot: StoredSnapshot): Promise<'loaded' | 'end unknown' | undefined> {
+    const [state, { keeps, omitsData }] = [this.#state, this.#scope];
+    let newest = snapshot.zxid;
+    const summary = await readSnapshot(snapshot, {
+      session: () => undefined,
+      acl: (id, acl) => state.acl(id, acl),
+      node: (node) => {
+        if (!keeps(node.bytes, node.pathStart, node.pathEnd)) return;
+        if (omitsData === true && !leadsToRules(node.bytes, node.pathStart, node.pathEnd)) node.dataLength = -1;
+        const changed = Math.max(node.mzxid, node.pzxid);
+        if (changed > newest && !isEpochStart(changed)) newest = changed;
+        state.node(node);
+      },
+      nodesRead: () => {
+        state.nodesRead();
+        this.#checkMemory();
+      },
+    });
+    if (summary === undefined || state.tree.count === 0) return undefined;
+    state.snapshotDone({ zxid: snapshot.zxid as Zxid });
+    this.#zxid = snapshot.zxid;
+    const end = summary.lastZxid ?? summary.digest?.zxid ?? 0;
+    this.exactFrom = Math.max(newest, end);
+    return end === 0 && snapshot.zxid > 0 ? 'end unknown' : 'loaded';
+  }
+
+  #isAffectedBy(record: LogWalk): boolean {
+    const { type, view, start } = record;
+    const body = start + txnHeaderBytes;
+    if (type === opcodes.closeSession)
+      return this.tree.ephemeralCount > 0 && this.tree.ephemeralsOf(view.getBigInt64(start)).size > 0;
+    if (type !== opcodes.multi) return this.#isKept(record, type, body);
+    // Each part of a multi is a type, a length and a body.
+    for (let left = view.getInt32(body), at = body + 4; left > 0; left--, at += 8 + view.getInt32(at + 4))
+      if (this.#isKept(record, view.getInt32(at), at + 8)) return true;
+    return false;
+  }
+
+  #isKept({ bytes, view }: LogWalk, type: number, body: number): boolean {
+    if (writeTypes.has(type)) return this.#scope.keeps(bytes, body + 4, body + 4 + view.getInt32(body));
+    // An unknown type may change any node, so let the decoder reject it.
+    return type > 0 && !txnKinds.has(type);
+  }
+
+  #apply(record: LogWalk, listener: Listener | undefined): void {
+    const { header, txn } = record.decode();
+    const { tree } = this.#state;
+    const writes = txn.kind === 'closeSession' ? this.#ephemeralDeletes(header) : writesOf(txn);
+    const changed = new Map<string, Pick<Revision, 'op' | 'before'>>();
+    for (const write of writes) {
+      const { path, kind: op } = write;
+      if (txn.kind === 'multi' && !matches(this.#scope.keeps, path)) continue;
+      if (!this.#fits(write)) this.#lastMisfit = header.zxid;
+      if (this.#lastMisfit > this.exactFrom)
+        throw new GapError(record.previous, 'the next transaction does not fit the tree, so earlier ones are missing');
+      if (listener && !changed.has(path) && this.#scope.includes(path) && listener.shows?.(path, this) !== false)
+        changed.set(path, { op, before: nodeAt(tree, path) });
+      if (this.#scope.omitsData === true && 'data' in write && path !== accessPath) write.data = null;
+      tree.apply(header, write);
+    }
+    tree.digest.settle();
+    this.#checkMemory();
+    const { zxid, time, clientId: session } = header;
+    const info = { zxid, previous: record.previous, time, session, cause: causeOf(txn) };
+    for (const [path, { op, before }] of changed) {
+      const after = nodeAt(tree, path);
+      const net = after === undefined ? 'delete' : after.czxid === zxid ? 'create' : op;
+      if (before !== undefined || after !== undefined)
+        listener?.changed({ txn: info, op: net, path, before, after }, this);
+    }
+  }
+
+  /** The log does not always list the nodes that a closeSession deletes, but the tree knows them. */
+  #ephemeralDeletes({ clientId }: TxnHeader): NodeTxn[] {
+    const paths = [...this.tree.ephemeralsOf(clientId)].map((node) => this.tree.path(node));
+    return paths.sort().map((path) => ({ kind: 'delete', code: 2, path }));
+  }
+
+  #fits(write: NodeTxn): boolean {
+    const { tree } = this;
+    // Servers also write the configuration without a transaction.
+    if (write.path === systemPaths.config) return true;
+    const node = tree.find(write.path);
+    if (write.kind === 'create') return node < 0 && tree.find(parentPath(write.path)) >= 0;
+    if (node < 0) return false;
+    if (write.kind === 'delete') return true;
+    const current = write.kind === 'setData' ? tree.version(node) : tree.aversion(node);
+    // Versions wrap around, and skip -1 in some releases.
+    return write.version === current + 1 || write.version <= 0;
+  }
+
+  #checkMemory(): void {
+    const { memoryMax } = this.#archive;
+    if (this.tree.dataBytes + nodeBytes * this.tree.count <= memoryMax) return;
+    throw new HistoryError(
+      'tooLarge',
+      `replaying this subtree needs more than ${byteText(memoryMax)} of memory; choose a smaller subtree`,
+    );
+  }
+}

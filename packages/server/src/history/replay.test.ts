@@ -1,0 +1,192 @@
+// Random data directories against a plain list of states. An intact directory must answer every question. With a lost
+// or damaged file, each answer must be right or an error.
+
+import { mkdtempSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { appendRawRecord, logFileHeader, snapshotOf, writeTxnPayload } from '@corral/core';
+import type { Txn } from '@corral/core';
+import { JuteWriter, epochOf, openAcl, parentPath, zxidOf } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import fc from 'fast-check';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { HistoryError } from './archive.ts';
+import type { Archive } from './archive.ts';
+import { findDeletions } from './deletions.ts';
+import { directoryArchive } from './directory.ts';
+import { nodeAt, pathsFrom } from './nodes.ts';
+import type { NodeState } from './nodes.ts';
+import { replayState } from './past-tree.ts';
+import { replay, treeAt, zxidAt } from './replay.ts';
+import { isWithin, subtreeScope } from './scope.ts';
+
+type Values = Record<string, string | undefined>;
+
+class Directory {
+  readonly dir = mkdtempSync(join(tmpdir(), 'corral-history-'));
+  readonly states: { zxid: number; time: number; values: Values }[] = [];
+  readonly #state = replayState('on');
+  readonly #logs = new Map<number, JuteWriter>();
+  readonly #values: Values = {};
+  #log: JuteWriter | undefined;
+  #zxid = 0;
+  time = 1000;
+
+  constructor() {
+    onTestFinished(() => rmSync(this.dir, { recursive: true }));
+    this.#state.tree.addSystemNodes();
+    this.snapshot(0);
+  }
+
+  /** Creates the node, or else deletes or sets it. Does nothing if its parent is missing. */
+  write(path: string, deletes = false, session = 1n): void {
+    const { tree } = this.#state;
+    const [node, data] = [tree.find(path), Buffer.from(`v${this.states.length}`)];
+    if (tree.find(parentPath(path)) < 0) return;
+    const isDelete = node >= 0 && deletes && tree.childCount(node) === 0;
+    this.#values[path] = isDelete ? undefined : data.toString();
+    const fields = { path, data, acl: openAcl, ephemeral: false, parentCversion: -1, ttlMs: 0 };
+    if (isDelete) this.#append({ kind: 'delete', code: 2, path }, session);
+    else if (node < 0) this.#append({ kind: 'create', code: 1, ...fields }, session);
+    else this.#append({ kind: 'setData', code: 5, path, data, version: tree.version(node) + 1 }, session);
+  }
+
+  /** Like ZooKeeper 3.5, writes a snapshot that does not tell which later transactions it has. */
+  snapshot(lag: number): void {
+    const zxid = lag === 0 ? this.#zxid : (this.states.at(-1 - lag)?.zxid ?? this.#zxid);
+    const source = snapshotOf(
+      this.#state,
+      { digestEnabled: false, serializeLastZxid: lag === 0 },
+      'file',
+      zxid as Zxid,
+    );
+    const chunks: Uint8Array[] = [];
+    for (let chunk = source.next(); chunk !== null; chunk = source.next()) chunks.push(chunk);
+    writeFileSync(join(this.dir, `snapshot.${zxid.toString(16)}`), Buffer.concat(chunks));
+    this.#log = undefined;
+  }
+
+  elect(takesSnapshot: boolean): void {
+    this.#zxid = zxidOf(epochOf(this.#zxid as Zxid) + 1, 0);
+    this.#log = undefined;
+    if (takesSnapshot) this.snapshot(0);
+    this.#append({ kind: 'createSession', timeoutMs: 1 }, BigInt(this.time));
+  }
+
+  #append(txn: Txn, session: bigint): void {
+    const header = { clientId: session as SessionId, cxid: 0, zxid: ++this.#zxid as Zxid, time: (this.time += 2) };
+    this.#state.apply(header, txn);
+    if (this.#log === undefined) this.#logs.set(header.zxid, (this.#log = new JuteWriter(256)));
+    const payload = new JuteWriter(256);
+    writeTxnPayload(payload, header, txn, { version: 2, value: BigInt.asIntN(64, this.#state.tree.digest.value) });
+    appendRawRecord(this.#log, payload.view());
+    this.states.push({ ...header, values: { ...this.#values } });
+  }
+
+  open(harm?: (files: string[]) => void): Promise<Archive> {
+    for (const [zxid, log] of this.#logs)
+      writeFileSync(join(this.dir, `log.${zxid.toString(16)}`), Buffer.concat([logFileHeader(), log.view()]));
+    harm?.(readdirSync(this.dir).map((name) => join(this.dir, name)));
+    return directoryArchive({ snapDir: this.dir, logDir: this.dir }, Infinity);
+  }
+}
+
+const paths = ['/a', '/ab', '/a/b', '/a/é', '/a/b/c'];
+const writes = fc.array(fc.tuple(fc.constantFrom(...paths), fc.boolean()), { minLength: 4, maxLength: 8 });
+const rounds = fc.array(fc.tuple(writes, fc.nat(5)), { minLength: 2, maxLength: 4 });
+
+function directoryOf(script: readonly [[string, boolean][], number][]): Directory {
+  const directory = new Directory();
+  for (const [some, event] of script) {
+    for (let count = 0; count < 3; count++) directory.write('/ab');
+    for (const [path, deletes] of some) directory.write(path, deletes);
+    if (event < 4) directory.snapshot(event);
+    else directory.elect(event === 5);
+  }
+  directory.write('/a');
+  return directory;
+}
+
+const textOf = (node: NodeState | undefined): string | undefined => node && Buffer.from(node.data!).toString();
+
+/** Compares all answers about /a with the model. Returns the number of errors and gaps. */
+async function check({ states }: Directory, archive: Archive): Promise<number> {
+  const [scope, own] = [subtreeScope('/a', Infinity), paths.filter((path) => isWithin(path, '/a'))];
+  let refusals = 0;
+  for (const { zxid, values } of states) {
+    try {
+      const { tree } = await treeAt(archive, scope, await zxidAt(archive, { zxid }));
+      expect(own.map((path) => textOf(nodeAt(tree, path)))).toEqual(own.map((path) => values[path]));
+    } catch (error) {
+      if (!(error instanceof HistoryError)) throw error;
+      refusals++;
+    }
+  }
+  const found: unknown[][] = [];
+  const range = { after: 0, upTo: archive.lastZxid };
+  const gaps = await replay(archive, scope, range, {
+    changed: ({ txn, path, before, after }) => void found.push([txn.zxid, path, textOf(before), textOf(after)]),
+  });
+  const expected = states.flatMap(({ zxid, values }, at) =>
+    zxid > range.upTo || gaps.some(({ after, upTo }) => zxid > after && zxid <= upTo)
+      ? []
+      : own.map((path) => [zxid, path, states[at - 1]?.values[path], values[path]]).filter(([, , a, b]) => a !== b),
+  );
+  expect(found).toEqual(expected);
+  return refusals + gaps.length;
+}
+
+describe('a replay', () => {
+  it('agrees with the model across epochs and fuzzy snapshots', async () => {
+    const property = fc.asyncProperty(rounds, fc.nat(), async (script, pick) => {
+      const directory = directoryOf(script);
+      const archive = await directory.open();
+      expect(await check(directory, archive)).toBe(0);
+      const { zxid, time } = directory.states[pick % directory.states.length];
+      expect([await zxidAt(archive, { time }), await zxidAt(archive, { time: time + 1 })]).toEqual([zxid, zxid]);
+    });
+    await fc.assert(property, { numRuns: 10 });
+  });
+
+  it('never bridges a lost, truncated or damaged file', async () => {
+    const property = fc.asyncProperty(rounds, fc.nat(), fc.nat(), fc.nat(2), async (script, pick, offset, harm) => {
+      const directory = directoryOf(script);
+      const archive = await directory.open((files) => {
+        const file = files[pick % files.length];
+        const bytes = readFileSync(file);
+        bytes[offset % bytes.length] ^= 0x10;
+        if (harm === 0) rmSync(file);
+        else if (harm === 1) truncateSync(file, offset % bytes.length);
+        else writeFileSync(file, bytes);
+      });
+      await check(directory, archive);
+    });
+    await fc.assert(property, { numRuns: 25 });
+  });
+
+  it('refuses a zxid that an election skipped, and a subtree beyond its memory limit', async () => {
+    const archive = await directoryOf([[[], 4]]).open();
+    const scope = subtreeScope('/', Infinity);
+    await expect(treeAt(archive, scope, 99)).rejects.toThrow('there is no transaction 0x63');
+    await expect(treeAt({ ...archive, memoryMax: 100 }, scope, 1)).rejects.toMatchObject({ kind: 'tooLarge' });
+  });
+});
+
+describe('a recursive delete', () => {
+  const interludes: [string, (directory: Directory) => void, string[]][] = [
+    ['spans a snapshot', (directory) => directory.snapshot(0), ['/a/x', '/a/y', '/a/z']],
+    ["spans another session's delete", (directory) => directory.write('/a/z', true, 2n), ['/a/x', '/a/y', '/a/z']],
+    ['begins after a long pause', (directory) => void (directory.time += 60_000), ['/a/y', '/a/z']],
+    ['begins after another write of its session', (directory) => directory.write('/a/y'), ['/a/y', '/a/z']],
+  ];
+  it.each(interludes)('%s', async (_, interlude, children) => {
+    const directory = new Directory();
+    for (const path of ['/a', '/a/x', '/a/y', '/a/z', '/a/x']) directory.write(path, true);
+    interlude(directory);
+    for (const path of ['/a/y', '/a/z', '/a']) if (directory.states.at(-1)!.values[path]) directory.write(path, true);
+    const archive = await directory.open();
+    const { deletions } = await findDeletions(archive, { path: '/', limit: 1 });
+    const { tree } = await treeAt(archive, subtreeScope('/a', Infinity), deletions[0].previous);
+    expect([...pathsFrom(tree, deletions[0].path)].sort()).toEqual(['/a', ...children]);
+  });
+});
