@@ -7,6 +7,7 @@ export { decodeText, encodeText, isAscii } from './jute/text.ts';
 export { bool, bytes, empty, int, long, longNumber, record, text, vector } from './jute/record.ts';
 export type { Codec, Infer } from './jute/record.ts';
 export * as records from './client/records.ts';
+export * as keeper from './client/keeper.ts';
 export type { Acl, Stat } from './client/records.ts';
 export {
   addWatchModes,
@@ -72,6 +73,7 @@ export {
   readCommitAndActivate,
   readHandOver,
   readInformAndActivate,
+  readKeeperMark,
   readLeaderInfo,
   readLearnerInfo,
   readNewLeader,
@@ -84,6 +86,7 @@ export {
   writeCommitAndActivate,
   writeHandOver,
   writeInformAndActivate,
+  writeKeeperMark,
   writeLeaderInfo,
   writeLearnerInfo,
   writeNewLeader,

@@ -29,6 +29,8 @@ export interface ReplicaOptions {
   readonly extendedTypes: boolean;
   readonly emulate353: boolean;
   readonly enforceQuota: boolean;
+  /** Enables ClickHouse Keeper's extensions of the client protocol. */
+  readonly keeperExtensions?: boolean;
   readonly skipAcl: boolean;
   readonly reconfigEnabled: boolean;
   readonly digestSchemeEnabled: boolean;

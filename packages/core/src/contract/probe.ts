@@ -83,6 +83,8 @@ export type ClientRefusal =
   | 'handshakeTimeout'
   | 'malformed'
   | 'unimplemented'
+  | 'keeperHandshake'
+  | 'keeperOperation'
   | 'memory';
 
 export type RefusalFacts = Readonly<Record<string, string | number>>;

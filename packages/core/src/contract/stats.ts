@@ -47,7 +47,7 @@ export class ReplicaStats {
   /** Latency of all requests, ms. */
   readonly latency = new Spread();
   /** Request counts, indexed by opcode plus `opcodeShift`. */
-  readonly #operations = new Float64Array(128 + opcodeShift);
+  readonly #operations = new Float64Array(512 + opcodeShift);
   /** Watch events sent, by type: created, deleted, data changed, children changed. */
   readonly events = [0, 0, 0, 0];
   eventBytes = 0;

@@ -63,6 +63,7 @@ export class Member extends Engine implements Application {
   readonly zab: ZabNode;
   readonly check = checkTxn;
   readonly configOf = configOf;
+  readonly acceptsKeeperWrites = this.options.keeperExtensions === true;
   readonly #host: EnsembleHost;
   readonly #ensemble: EnsembleOptions;
   readonly #digests: RecordedDigests;

@@ -36,6 +36,10 @@ import { WorkBudget } from './connection/work-budget.ts';
 import { inFlightBytesMax } from './writes/write-queue.ts';
 import { AccessGuard } from './context/access-guard.ts';
 import { SessionPasswords } from '../sessions/passwords.ts';
+import { isKeeperWrite } from './keeper-format/lowering.ts';
+import { keeperHandlers } from './keeper/handlers.ts';
+import { prepareKeeperWrite, serverOpcode } from './keeper/prepare.ts';
+import { VirtualNodes } from './keeper/virtual-nodes.ts';
 
 /** State from the previous role. Statistics, watches and the session id counter carry over; local sessions do not. */
 export interface Before {
@@ -58,18 +62,26 @@ export class Pipeline implements Next {
   readonly learner: LearnerSide;
   readonly #holders: SessionOwners;
   readonly #admission: Admission;
+  /** True under a leader that would ignore ClickHouse Keeper's writes, so that their clients would wait forever. */
+  readonly #refusesKeeperWrites: boolean;
 
   constructor(options: ReplicaOptions, host: Host, state: State, ordering: Ordering, before?: Before) {
     const byId = new ChurnMap<number, Connection>();
     const ctx = (this.ctx = this.#context(options, host, state, ordering, before?.pipeline.ctx, byId));
     this.ordering = ordering;
-    const admission = (this.#admission = new Admission(ctx, this));
+    this.#refusesKeeperWrites = ordering.kind === 'learning' && ordering.leader.acceptsKeeperWrites !== true;
+    const handlers =
+      options.keeperExtensions === true ? keeperHandlers(new VirtualNodes(ctx, !this.#refusesKeeperWrites)) : undefined;
+    const admission = (this.#admission = new Admission(ctx, this, handlers));
     const moved = (id: SessionId, from: number): void =>
       ordering.kind === 'leading' ? ordering.moved?.(id, from) : undefined;
     const holders = (this.#holders = new SessionOwners(options.serverId, ctx.disconnect, moved, before?.owners));
     this.connections = new Connections(byId, { ctx, ordering, admission, holders, load: this });
     this.cachedReads = new CachedReads(ctx, this.connections);
-    const proposals = ordering.kind === 'leading' ? new Proposals({ ctx, admission, holders }, ordering) : undefined;
+    const proposals =
+      ordering.kind === 'leading'
+        ? new Proposals({ ctx, admission, holders, prepareKeeperWrite }, ordering)
+        : undefined;
     this.proposals = proposals;
     this.learner = new LearnerSide(ctx, admission, holders, ordering, () => this.connections.resumeWaiting());
     this.sessions = new Sessions({ ctx, admission, holders, proposals, learner: this.learner });
@@ -191,7 +203,10 @@ export class Pipeline implements Next {
     this.sessions.localClosed(connection);
   }
 
-  write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
+  write(connection: Connection, xid: number, sent: number, body: JuteReader): void {
+    const opcode = this.ctx.options.keeperExtensions === true ? serverOpcode(sent, body) : sent;
+    if (this.#refusesKeeperWrites && isKeeperWrite(opcode))
+      return this.#admission.refuse(connection, xid, errorCodes.Unimplemented, 'keeperOperation');
     const session = connection.session!;
     if (session.scope === 'local' && this.sessions.writeLocal(connection, session, xid, opcode, body)) return;
     if (this.proposals !== undefined) this.proposals.write(connection, xid, opcode, body);

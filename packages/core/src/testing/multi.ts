@@ -48,6 +48,7 @@ function partBody(type: number, err: number, body: JuteReader): Omit<PartResult,
         throw new Error('the header and body of a multi result have different error codes');
       return {};
     case opcodes.create:
+    case opcodes.createIfNotExists:
       return { path: body.text() };
     case opcodes.create2:
       return records.create2Response.read(body);

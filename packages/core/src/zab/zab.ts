@@ -68,6 +68,8 @@ export interface RestoredHistory {
 
 /** Requests from a learner's state machine to the leader. */
 export interface LeaderAccess {
+  /** True if the leader has announced that it accepts ClickHouse Keeper's writes. */
+  readonly acceptsKeeperWrites?: boolean;
   forward(request: ForwardedRequest, identities: Identities): void;
   revalidate(session: SessionId, timeoutMs: number): void;
 }
@@ -118,6 +120,8 @@ export interface Clients {
 
 /** The replicated state machine. */
 export interface Application {
+  /** Announced to learners when this server leads. */
+  readonly acceptsKeeperWrites?: boolean;
   /** Last zxid applied to the tree. */
   readonly applied: Zxid;
   /** Scans the whole tree for a node with an mzxid or pzxid strictly between the two zxids. */

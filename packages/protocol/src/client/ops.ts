@@ -1,6 +1,7 @@
 // The table of client operations, one row per opcode. The client's calls, the server's dispatch, metric labels and the
 // reference page are derived from it. A row without a handler does not compile.
 
+import * as k from './keeper.ts';
 import * as r from './records.ts';
 import type { Codec, Infer } from '../jute/record.ts';
 
@@ -13,7 +14,7 @@ export type Access = 'read' | 'write' | 'watch' | 'session' | 'internal';
 export interface OpRow<Q = unknown, A = unknown> {
   readonly code: number;
   readonly access: Access;
-  /** The first ZooKeeper release whose clients send this operation. */
+  /** The first ZooKeeper release whose clients send this operation, or `Keeper` for an extension by ClickHouse. */
   readonly since: string;
   /** Abbreviation in the `cons` four-letter word. */
   readonly short: string;
@@ -86,6 +87,13 @@ export const ops = {
   setWatches2: row(105, 'watch', '3.6', 'STW2', r.setWatches2Request, r.empty, 'setWatches with persistent watches'),
   addWatch: row(106, 'watch', '3.6', 'ADDW', r.addWatchRequest, r.errorResponse, 'add a persistent watch'),
   whoAmI: row(107, 'session', '3.7', 'HOMI', r.empty, r.whoAmIResponse, "the connection's identities"),
+  filteredList: row(500, 'read', 'Keeper', 'FLST', k.listRequest, r.children2Response, 'list children of one kind'),
+  checkNotExists: row(501, 'write', 'Keeper', 'CHNE', r.pathVersionRequest, r.empty, 'check that a node is missing'),
+  createIfNotExists: row(502, 'write', 'Keeper', 'CRNE', r.createRequest, r.pathRequest, 'create a node if missing'),
+  removeRecursive: row(503, 'write', 'Keeper', 'RMRE', k.removeRecursiveRequest, r.empty, 'delete a whole subtree'),
+  checkStat: row(504, 'write', 'Keeper', 'CHST', k.checkStatRequest, r.empty, 'check fields of the Stat'),
+  tryRemove: row(505, 'write', 'Keeper', 'TRRM', r.pathVersionRequest, r.empty, 'delete a node if possible'),
+  listWithData: row(506, 'read', 'Keeper', 'LSTD', k.listWithDataRequest, k.listWithDataResponse, 'children with data'),
   createSession: row(-10, 'internal', '3.3', 'SESS', r.empty, r.empty, 'made by the handshake'),
   closeSession: row(-11, 'write', '3.3', 'CLOS', r.empty, r.empty, 'end the session and delete its ephemerals'),
 } as const satisfies Record<string, OpRow>;

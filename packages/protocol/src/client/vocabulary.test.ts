@@ -104,7 +104,8 @@ describe('the tables', () => {
   });
 
   test('hold exactly the opcodes of ZooKeeper', () => {
-    expect(Object.values(opcodes).sort((a, b) => a - b)).toEqual([
+    const codes = Object.values(ops).flatMap(({ since, code }) => (since === 'Keeper' ? [] : [code]));
+    expect(codes.sort((a, b) => a - b)).toEqual([
       -11, -10, 1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 100, 101, 102, 103, 104, 105, 106, 107,
     ]); // prettier-ignore
   });

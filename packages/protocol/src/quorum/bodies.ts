@@ -59,6 +59,16 @@ export function writeLeaderInfo(out: JuteWriter, protocolVersion: number = learn
   out.int(protocolVersion);
 }
 
+/** Follows the version in leaderInfo if the leader accepts ClickHouse Keeper's writes: ASCII "kpr1". */
+const keeperMark = 0x6b707231;
+
+export const readKeeperMark = (data: Uint8Array | null): boolean =>
+  data !== null && data.length >= 8 && new JuteReader(data, 4).int() === keeperMark;
+
+export function writeKeeperMark(out: JuteWriter): void {
+  out.int(keeperMark);
+}
+
 /** ackEpoch: the learner's current epoch; undefined if it had already accepted the new one. */
 export function readAckEpoch(data: Uint8Array | null): Epoch | undefined {
   const epoch = open(data, 4, 'ackEpoch').int();

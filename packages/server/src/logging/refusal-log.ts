@@ -22,6 +22,14 @@ const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn',
   authRequired: ['warn', 'the client has not authenticated with a required scheme'],
   malformed: ['warn', 'the client sent a packet that cannot be decoded'],
   unimplemented: ['warn', 'the client sent an unknown or disabled operation; TTL nodes need extendedTypesEnabled=true'],
+  keeperHandshake: [
+    'warn',
+    'a ClickHouse client uses an unsupported setting; use_xid_64 needs keeper.extensions=true, the others must be off',
+  ],
+  keeperOperation: [
+    'warn',
+    'the client sent an operation of ClickHouse Keeper, which needs keeper.extensions=true on this server and on the leader',
+  ],
   memory: ['warn', 'the unread replies or incomplete requests of the client use too much memory'],
 };
 

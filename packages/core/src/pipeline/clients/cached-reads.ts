@@ -10,6 +10,7 @@ import type { DataTree } from '../../tree/data-tree.ts';
 import { isAdmitted } from '../requests/auth.ts';
 import type { Connections } from './connections.ts';
 import type { Context } from '../context/context.ts';
+import { startsWithKeeperPath } from '../keeper-format/paths.ts';
 
 export class CachedReads implements CacheSource {
   readonly tree: DataTree;
@@ -31,6 +32,7 @@ export class CachedReads implements CacheSource {
     const connection = this.#ctx.connections.get(id);
     if (connection?.state !== 'open' || connection.isRevalidating || connection.sendsContext) return false;
     if (connection.isAuthenticating) return false;
+    if (connection.wideXids !== undefined) return false; // client threads decode only 32-bit xids
     const isIdle = connection.waiting.length === 0 && connection.stashLength === 0 && connection.stalled === 'no';
     return isIdle && isAdmitted(this.#ctx, connection);
   }
@@ -39,6 +41,7 @@ export class CachedReads implements CacheSource {
   writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number {
     const { tree } = this;
     const opcode = request.int();
+    if (this.#ctx.options.keeperExtensions === true && startsWithKeeperPath(request)) return -1;
     const length = request.int();
     const { bytes, at, end } = request;
     if (length !== end - at - 1 || bytes[end - 1] !== 0 || bytes.subarray(at, end - 1).includes(0)) return -1;

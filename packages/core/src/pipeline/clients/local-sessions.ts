@@ -10,14 +10,15 @@ import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import type { SessionOwners } from '../connection/session-owners.ts';
 import { createsEphemeral } from '../writes/prepare.ts';
-import { multiCreatesEphemeral } from '../writes/prepare-multi.ts';
+import { isPlainCreate, multiCreatesEphemeral } from '../writes/prepare-multi.ts';
 import { replyToHandshake } from '../context/reply.ts';
+import { clientOpcode } from '../keeper-format/lowering.ts';
 
 export function asksForEphemeral(opcode: number, body: JuteReader): boolean {
   const at = body.at;
   try {
-    if (opcode === opcodes.multi) return multiCreatesEphemeral(body);
-    return (opcode === opcodes.create || opcode === opcodes.create2) && createsEphemeral(body);
+    if (clientOpcode(opcode) === opcodes.multi) return multiCreatesEphemeral(body, opcode);
+    return isPlainCreate(opcode) && createsEphemeral(body);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     return false; // the prepare stage reports the malformed request

@@ -1,6 +1,6 @@
 // Session lifecycle on the server that the client is connected to: create, resume, upgrade, expire and close.
 
-import { errorCodes, formatZxid, opcodes, records, traceContext } from '@corral/protocol';
+import { errorCodes, formatZxid, opcodes, traceContext } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import type { Limit } from '../../contract/effects.ts';
@@ -15,6 +15,9 @@ import type { LearnerSide } from '../writes/learner-side.ts';
 import { LocalSessions, asksForEphemeral } from './local-sessions.ts';
 import type { Proposals } from '../writes/proposals.ts';
 import { replyToHandshake, refuseClient, refuseSession } from '../context/reply.ts';
+import { readConnectRequest, xid64Version } from '../keeper-format/handshake.ts';
+import { clientOpcode } from '../keeper-format/lowering.ts';
+import { WideXids } from '../keeper-format/wide-xids.ts';
 
 /** The pipeline components that session handling calls; pipeline.ts wires them up. */
 export interface SessionParts {
@@ -49,7 +52,9 @@ export class Sessions {
   /** Handles a ConnectRequest, the first frame of a connection. Throws ProtocolError when it cannot be decoded. */
   handshake(connection: Connection, body: JuteReader): void {
     const ctx = this.#ctx;
-    const request = records.connectRequest.read(body);
+    const request = readConnectRequest(body, ctx.options.keeperExtensions === true);
+    if (typeof request === 'string') return this.#refuseVariant(connection, request);
+    if (request.protocolVersion === xid64Version) connection.wideXids = new WideXids();
     connection.knowsReadOnly = body.remaining > 0;
     const mayBeReadOnly = connection.knowsReadOnly && body.bool();
     connection.sendsContext =
@@ -66,6 +71,12 @@ export class Sessions {
     const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
     if (request.sessionId === 0n) this.#open(connection, timeoutMs);
     else this.#reattach(connection, request.sessionId as SessionId, request.passwd, timeoutMs);
+  }
+
+  /** Replies with protocol version 0, which ClickHouse reports as the cause, and closes the connection. */
+  #refuseVariant(connection: Connection, setting: string): void {
+    this.#ctx.host.probe?.refused?.(connection.address, 'keeperHandshake', { setting });
+    replyToHandshake(this.#ctx, connection, false);
   }
 
   #refuseAhead(connection: Connection, seen: bigint): void {
@@ -150,7 +161,7 @@ export class Sessions {
     if (options.localSessionsUpgradingEnabled === true) this.#upgrade(connection, session);
     // A learner rejects a local session's ephemeral create here; a leader does so while preparing it. A multi is still
     // forwarded, so that the leader reports which operation failed.
-    else if (proposals === undefined && opcode !== opcodes.multi) {
+    else if (proposals === undefined && clientOpcode(opcode) !== opcodes.multi) {
       admission.refuse(connection, xid, errorCodes.EphemeralOnLocalSession);
       return true;
     }

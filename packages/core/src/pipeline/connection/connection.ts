@@ -9,6 +9,8 @@ import type { DigestHalves, SaslAcceptor } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
 import { pooledBytesMax } from './buffer-pool.ts';
 import type { BufferPool } from './buffer-pool.ts';
+import type { WideXids } from '../keeper-format/wide-xids.ts';
+import type { ClientRefusal } from '../../contract/probe.ts';
 
 /** A write that is proposed and not yet applied. */
 export interface Write {
@@ -47,6 +49,8 @@ export interface DeferredError {
   readonly kind: 'error';
   readonly xid: number;
   readonly code: number;
+  /** The reason to log if `code` closes the connection. */
+  readonly refusal: ClientRefusal;
 }
 /** A queued closeSession of a local session, which needs no transaction. */
 export interface LocalClose {
@@ -100,6 +104,10 @@ export class Connection {
   knowsReadOnly = false;
   /** The client may send trace context frames, as negotiated in the handshake. */
   sendsContext = false;
+  /** The client has read a virtual node below /keeper, so it gets ClickHouse Keeper's form of multiRead. */
+  expectsKeeper = false;
+  /** Set if the handshake has selected 64-bit xids. */
+  wideXids: WideXids | undefined;
   /** True while the leader revalidates the session. No request is admitted meanwhile. */
   isRevalidating = false;
   /**

@@ -4,7 +4,16 @@
 // A leader reports every write, and a learner also reports those of its own clients. A learner's log alone can be
 // misled: it matches transactions to requests by session and xid, which a client may use on two servers at once.
 
-import { JuteReader, ProtocolError, encodeText, errorCodes, limits, opcodes, readAcls } from '@corral/protocol';
+import {
+  JuteReader,
+  ProtocolError,
+  encodeText,
+  errorCodes,
+  limits,
+  opcodes,
+  readAcls,
+  records,
+} from '@corral/protocol';
 import type { Acl, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
 import { base64 } from '../../acl/base64.ts';
 import type { Digester, Identity } from '../../acl/schemes.ts';
@@ -14,6 +23,7 @@ import type { ReadView } from '../../tree/read-view.ts';
 import type { Connection } from '../connection/connection.ts';
 import { costs } from '../connection/work-budget.ts';
 import type { WorkBudget } from '../connection/work-budget.ts';
+import { clientOpcode, endsOperation, isKeeperWrite, keeperMulti } from '../keeper-format/lowering.ts';
 
 /** One operation of a request. */
 type Action = Pick<AuditEvent, 'operation' | 'path' | 'createMode' | 'acl'>;
@@ -27,6 +37,7 @@ interface PendingWrite {
   readonly action: Action;
   /** The operations of a multi; empty for other requests. */
   readonly parts: readonly Action[];
+  readonly partOpcodes: readonly number[];
 }
 
 /** Operation names of ZooKeeper's audit log. */
@@ -40,6 +51,10 @@ const operations = new Map<number, string>([
   [opcodes.setACL, 'setAcl'],
   [opcodes.multi, 'multiOperation'],
   [opcodes.reconfig, 'reconfig'],
+  [opcodes.createIfNotExists, 'create'],
+  [opcodes.removeRecursive, 'delete'],
+  [opcodes.tryRemove, 'delete'],
+  [keeperMulti, 'multiOperation'],
 ]);
 
 interface AuditParts {
@@ -102,7 +117,7 @@ export class Audit {
   forwarded({ session, opcode, body }: ForwardedRequest, identities: readonly Identity[]): void {
     if (!operations.has(opcode)) return;
     const address = identities.find(({ scheme }) => scheme === 'ip')?.id ?? '';
-    const actions = actionsIn(opcode, new JuteReader(body, 0, body.length, limits.learnerFieldBytesMax));
+    const actions = actionsIn(clientOpcode(opcode), new JuteReader(body, 0, body.length, limits.learnerFieldBytesMax));
     this.#remember('learners', { author: { session, address, identities }, ...actions });
   }
 
@@ -122,15 +137,18 @@ export class Audit {
       return this.#report({ operation: 'delete', path: txn.path, code: 0, zxid });
     const asked = operations.has(opcode) ? this.#take(connection ?? 'learners', 'shift') : undefined;
     if (asked === undefined) return;
-    const { author, action, parts } = asked;
+    const { author, action, parts, partOpcodes } = asked;
     if (txn.kind !== 'multi') return this.#report({ ...author, ...action, ...outcomeOf(txn), zxid });
     const failed = txn.parts.findIndex((part) => part.kind === 'error' && part.code !== 0);
     if (failed >= 0)
       return this.#report({ ...author, ...action, path: parts[failed]?.path, ...outcomeOf(txn.parts[failed]), zxid });
-    txn.parts.forEach((part, at) => {
+    let at = 0;
+    for (const part of txn.parts) {
+      const requested = isKeeperWrite(opcode) ? action : parts[at];
       if (part.kind !== 'check')
-        this.#report({ ...author, ...parts[at], operation: part.kind, ...outcomeOf(part), zxid });
-    });
+        this.#report({ ...author, ...requested, operation: part.kind, ...outcomeOf(part), zxid });
+      if (endsOperation(partOpcodes[at], part)) at++;
+    }
   }
 
   /** Reports the writes in flight without a result when the role ends: the next leader may or may not commit them. */
@@ -196,19 +214,21 @@ function outcomeOf(txn: SingleTxn): Pick<AuditEvent, 'code' | 'path' | 'acl'> {
 function actionsIn(opcode: number, body: JuteReader): Omit<PendingWrite, 'author'> {
   const { at } = body;
   const parts: Action[] = [];
+  const partOpcodes: number[] = [];
   let action: Action = { operation: operations.get(opcode)! };
   try {
     if (opcode === opcodes.multi) {
       for (let type = body.int(); !body.bool(); type = body.int()) {
         body.int();
         parts.push(readAction(type, body));
+        partOpcodes.push(type);
       }
     } else if (opcode !== opcodes.reconfig) action = readAction(opcode, body);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
   }
   body.at = at;
-  return { action, parts };
+  return { action, parts, partOpcodes };
 }
 
 function readAction(opcode: number, body: JuteReader): Action {
@@ -218,5 +238,6 @@ function readAction(opcode: number, body: JuteReader): Action {
   const acl = operation === 'create' || operation === 'setAcl' ? (readAcls(body) ?? []) : undefined;
   const flagsOrVersion = body.int();
   if (opcode === opcodes.createTTL) body.long();
+  if (opcode === opcodes.checkStat) records.statRecord.read(body);
   return { operation, path, ...(acl && { acl }), ...(operation === 'create' && { createMode: flagsOrVersion }) };
 }

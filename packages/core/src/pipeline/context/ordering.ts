@@ -41,6 +41,8 @@ export interface ReconfigurationRequest {
 
 /** Requests of a learner to its leader. */
 export interface LeaderAccess {
+  /** True if the leader has announced that it accepts ClickHouse Keeper's writes. */
+  readonly acceptsKeeperWrites?: boolean;
   /** Sends a request to the leader. Its body and the identities are valid only during the call. */
   forward(request: ForwardedRequest, identities: readonly Identity[] | null): void;
   revalidate(session: SessionId, timeoutMs: number): void;

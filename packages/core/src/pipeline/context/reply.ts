@@ -6,6 +6,7 @@ import type { ClientRefusal, RefusalFacts } from '../../contract/probe.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from './context.ts';
 import { bytesShift } from '../connection/work-budget.ts';
+import { xid64Version } from '../keeper-format/handshake.ts';
 
 /** Begins a reply frame; write the body to `connection.link.out`, then call `endReply` with the result. */
 export function beginReply(connection: Connection, xid: number, zxid: number, err: number): number {
@@ -21,6 +22,7 @@ export function beginReply(connection: Connection, xid: number, zxid: number, er
 /** Ends a reply frame. `latency` is in ms, and 0 for a request answered in the step that received it. */
 export function endReply(ctx: Context, connection: Connection, frame: number, latency: number): void {
   const out = connection.link.out;
+  connection.wideXids?.widen(out, frame);
   out.endFrame(frame);
   ctx.markDirty(connection);
   connection.packetsSent++;
@@ -51,6 +53,7 @@ export function sendEvent(ctx: Context, connection: Connection, type: number, pa
   out.int(type);
   out.int(syncConnected);
   out.text(path);
+  connection.wideXids?.widen(out, frame);
   out.endFrame(frame);
   ctx.markDirty(connection);
   connection.packetsSent++;
@@ -65,7 +68,7 @@ export function replyToHandshake(ctx: Context, connection: Connection, accepted:
   const isValid = accepted && session !== undefined;
   ctx.audit?.handshakeDone(connection, isValid);
   const frame = out.beginFrame();
-  out.int(0);
+  out.int(connection.wideXids === undefined ? 0 : xid64Version);
   out.int(isValid ? session.timeoutMs : 0);
   out.long(isValid ? session.id : 0n);
   out.buffer(isValid ? ctx.passwords.of(session.id) : new Uint8Array(limits.passwordBytes));

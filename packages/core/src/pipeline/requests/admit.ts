@@ -2,69 +2,24 @@
 // unless an earlier write of the connection is in flight. Writes are prepared at once and answered when applied.
 // Replies keep the request order.
 
-import { JuteReader, ProtocolError, clientName, errorCodes, opcodes, records, traceContext } from '@corral/protocol';
-import type { OpName } from '@corral/protocol';
+import { JuteReader, JuteWriter, ProtocolError, clientName, errorCodes, records, traceContext } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
-import { authenticate, isAdmitted, saslStep } from './auth.ts';
+import { isAdmitted } from './auth.ts';
 import { receiveName } from './client-name.ts';
 import { blocks } from '../connection/connection.ts';
 import type { Connection, DeferredFrame, Waiting, WaitingSync } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import { refusesFrame, refusesRequest } from './limits.ts';
 import * as reads from './reads.ts';
-import type { ReadHandler, Request } from './reads.ts';
+import type { Request } from './reads.ts';
 import { refuseClient, replyHeader } from '../context/reply.ts';
 import { BufferPool } from '../connection/buffer-pool.ts';
-import * as watchOps from './watch-ops.ts';
 import { bytesShift, costs } from '../connection/work-budget.ts';
-
-/** The handler of an operation. Its kind determines when it runs. */
-type Handler =
-  | { readonly kind: 'read'; readonly run: ReadHandler }
-  | { readonly kind: 'immediate'; run(ctx: Context, c: Connection, xid: number, body: JuteReader): void }
-  | { readonly kind: 'sync'; readonly run: ReadHandler }
-  | { readonly kind: 'write' }
-  | { readonly kind: 'refused' };
-
-const read = (run: ReadHandler): Handler => ({ kind: 'read', run });
-const write: Handler = { kind: 'write' };
-
-const handlers: { readonly [N in OpName]: Handler } = {
-  create: write,
-  delete: write,
-  exists: read(reads.exists),
-  getData: read(reads.getData),
-  setData: write,
-  getACL: read(reads.getAcl),
-  setACL: write,
-  getChildren: read(reads.getChildren),
-  sync: { kind: 'sync', run: reads.sync },
-  ping: read(reads.ping),
-  getChildren2: read(reads.getChildren),
-  check: { kind: 'refused' },
-  multi: write,
-  create2: write,
-  reconfig: write,
-  checkWatches: read(watchOps.checkWatches),
-  removeWatches: read(watchOps.removeWatches),
-  createContainer: write,
-  deleteContainer: write,
-  createTTL: write,
-  multiRead: read(reads.multiRead),
-  auth: { kind: 'immediate', run: authenticate },
-  setWatches: read(watchOps.setWatches),
-  sasl: { kind: 'immediate', run: saslStep },
-  getEphemerals: read(reads.getEphemerals),
-  getAllChildrenNumber: read(reads.getAllChildrenNumber),
-  setWatches2: read(watchOps.setWatches2),
-  addWatch: read(watchOps.addWatch),
-  whoAmI: read(reads.whoAmI),
-  createSession: write,
-  closeSession: write,
-};
-const handlerByCode = new Map<number, Handler>(
-  (Object.keys(handlers) as OpName[]).map((name) => [opcodes[name], handlers[name]]),
-);
+import type { ClientRefusal } from '../../contract/probe.ts';
+import { uncountedBytes } from '../keeper-format/handshake.ts';
+import type { WideXids } from '../keeper-format/wide-xids.ts';
+import { handlerByCode } from './handlers.ts';
+import type { Handler } from './handlers.ts';
 
 /** Reads that one connection may queue after a write. Their replies are buffered together, whatever their size. */
 const deferredMax = 32;
@@ -96,8 +51,12 @@ export class Admission {
   readonly #body: JuteReader;
   readonly #request: Request;
   readonly #bufferPool = new BufferPool();
+  readonly #handlers: ReadonlyMap<number, Handler>;
+  /** The current request of a connection with 64-bit xids, in the ordinary format. */
+  readonly #narrowed = new JuteWriter(16);
 
-  constructor(ctx: Context, next: Next) {
+  constructor(ctx: Context, next: Next, handlers = handlerByCode) {
+    this.#handlers = handlers;
     this.#ctx = ctx;
     this.#next = next;
     this.#body = new JuteReader(new Uint8Array(0), 0, 0, ctx.options.fieldBytesMax);
@@ -133,7 +92,8 @@ export class Admission {
     const { work } = this.#ctx;
     let at = start;
     while (end - at >= 4 && connection.isOpen) {
-      const length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
+      let length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
+      if (connection.state === 'greeting') length += uncountedBytes(bytes, at, end);
       if (refusesFrame(this.#ctx, connection, length, this.#next)) this.#ctx.disconnect(connection);
       if (!connection.isOpen || end - at - 4 < length || this.#mustStall(connection)) break;
       at += 4 + length;
@@ -191,11 +151,19 @@ export class Admission {
     try {
       if (connection.state === 'greeting') this.#next.handshake(connection, this.#body.reset(bytes, start, end));
       else if (end - start < records.requestHeaderBytes) refuseClient(ctx, connection, 'malformed');
-      else this.#dispatch(connection, bytes, start, end);
+      else if (connection.wideXids === undefined) this.#dispatch(connection, bytes, start, end);
+      else this.#dispatchWide(connection, connection.wideXids, this.#body.reset(bytes, start, end));
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       refuseClient(ctx, connection, 'malformed'); // a bad handshake or auth packet; others get an error reply
     }
+  }
+
+  #dispatchWide(connection: Connection, xids: WideXids, request: JuteReader): void {
+    const narrowed = this.#narrowed;
+    narrowed.clear();
+    xids.narrow(request, narrowed);
+    this.#dispatch(connection, narrowed.bytes, 0, narrowed.length);
   }
 
   #dispatch(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
@@ -203,7 +171,7 @@ export class Admission {
     const body = this.#body.reset(bytes, start, end);
     const xid = body.int();
     const opcode = body.int();
-    const handler = handlerByCode.get(opcode);
+    const handler = this.#handlers.get(opcode);
     connection.lastOpcode = opcode;
     ctx.stats.operation(opcode);
     if (handler?.kind === 'immediate') return handler.run(ctx, connection, xid, body);
@@ -254,21 +222,21 @@ export class Admission {
   }
 
   /** Ends the request that was just admitted with an error. */
-  refuse(connection: Connection, xid: number, code: number): void {
+  refuse(connection: Connection, xid: number, code: number, refusal?: ClientRefusal): void {
     this.#ctx.audit?.refused(connection, code);
-    this.#fail(connection, xid, code);
+    this.#fail(connection, xid, code, refusal);
   }
 
   /** Replies with an error, after the replies to earlier requests. */
-  #fail(connection: Connection, xid: number, code: number): void {
-    if (connection.waiting.length > 0) connection.waiting.push({ kind: 'error', xid, code });
-    else this.#answerError(connection, xid, code);
+  #fail(connection: Connection, xid: number, code: number, refusal: ClientRefusal = 'unimplemented'): void {
+    if (connection.waiting.length > 0) connection.waiting.push({ kind: 'error', xid, code, refusal });
+    else this.#answerError(connection, xid, code, refusal);
   }
 
-  #answerError(connection: Connection, xid: number, code: number): void {
+  #answerError(connection: Connection, xid: number, code: number, refusal: ClientRefusal): void {
     const isFatal = code === errorCodes.Unimplemented;
     replyHeader(this.#ctx, connection, xid, isFatal ? -1 : this.#ctx.tree.lastZxid, code);
-    if (isFatal) refuseClient(this.#ctx, connection, 'unimplemented');
+    if (isFatal) refuseClient(this.#ctx, connection, refusal);
   }
 
   #run(
@@ -279,8 +247,10 @@ export class Admission {
     identities: Request['identities'],
     waited: number,
   ): void {
-    if (handler?.kind !== 'read' && handler?.kind !== 'sync')
-      return this.#answerError(connection, xid, errorCodes.Unimplemented);
+    if (handler?.kind !== 'read' && handler?.kind !== 'sync') {
+      const refusal = handler?.kind === 'keeper' ? 'keeperOperation' : 'unimplemented';
+      return this.#answerError(connection, xid, errorCodes.Unimplemented, refusal);
+    }
     const request = this.#request;
     request.connection = connection;
     request.xid = xid;
@@ -353,7 +323,7 @@ export class Admission {
       }
       waiting.shift();
       if (connection.state === 'gone') continue;
-      if (next.kind === 'error') this.#answerError(connection, next.xid, next.code);
+      if (next.kind === 'error') this.#answerError(connection, next.xid, next.code, next.refusal);
       else if (next.kind === 'localClose') this.#closeLocal(connection, next.xid);
       else if (next.kind === 'sync' || next.kind === 'frame') {
         connection.deferred--;
@@ -372,7 +342,7 @@ export class Admission {
     const body = this.#body.reset(bytes, start, end);
     const xid = body.int();
     const opcode = body.int();
-    this.#run(connection, handlerByCode.get(opcode), xid, opcode, identities, Math.max(0, this.#ctx.now - receivedAt));
+    this.#run(connection, this.#handlers.get(opcode), xid, opcode, identities, Math.max(0, this.#ctx.now - receivedAt));
   }
 }
 

@@ -32,7 +32,7 @@ export interface Request {
 const answerBytesMax = 48 << 20;
 
 /** Reserves `bytes` plus a Stat at once, because growing the buffer stepwise would cost more than the writing. */
-function makeRoom(out: JuteWriter, bytes: number): void {
+export function makeRoom(out: JuteWriter, bytes: number): void {
   if (out.length + bytes > answerBytesMax) throw new ProtocolError(`the reply exceeds ${answerBytesMax} bytes`);
   out.reserve(bytes + records.statBytes);
 }
@@ -69,11 +69,11 @@ export function fail(request: Request, code: number): void {
   endReply(ctx, connection, beginReply(connection, request.xid, ctx.tree.lastZxid, code), request.latency);
 }
 
-function begin(request: Request): number {
+export function begin(request: Request): number {
   return beginReply(request.connection, request.xid, request.ctx.tree.lastZxid, 0);
 }
 
-function done(request: Request, frame: number): void {
+export function done(request: Request, frame: number): void {
   endReply(request.ctx, request.connection, frame, request.latency);
 }
 

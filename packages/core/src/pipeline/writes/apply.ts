@@ -7,6 +7,7 @@ import type { SingleTxn, Txn, TxnHeader } from '../../log/txn.ts';
 import type { Connection, Write } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import { beginReply, endReply, replyToHandshake, refuseSession } from '../context/reply.ts';
+import { endsOperation } from '../keeper-format/lowering.ts';
 
 type CommittedWrite = Omit<Write, 'kind' | 'touched' | 'digest' | 'bytes' | 'preparedAt'>;
 
@@ -49,7 +50,8 @@ function applyWrite(ctx: Context, write: CommittedWrite): void {
     return;
   }
   ctx.host.probe?.replied?.(latency, header.clientId, write.xid);
-  if (txn.kind === 'multi') return applyMulti(ctx, connection, write, txn.parts, latency);
+  if (txn.kind === 'multi' && write.opcode === opcodes.multi)
+    return applyMulti(ctx, connection, write, txn.parts, latency);
   const node = ctx.state.apply(header, txn);
   if (write.opcode === opcodes.createSession)
     return txn.kind === 'createSession'
@@ -75,9 +77,15 @@ function writeResult(ctx: Context, connection: Connection, opcode: number, txn: 
     case 'setAcl':
       ctx.tree.writeStat(node, out);
       return;
+    case 'multi':
+      // A single operation of ClickHouse Keeper is logged as a multi too.
+      if (opcode === opcodes.createIfNotExists) out.text(pathOf(txn.parts[0]));
+      return;
     default:
   }
 }
+
+const pathOf = (part: SingleTxn): string | null => (part.kind === 'error' ? null : part.path);
 
 /** The result type of an operation in a multi. Every create that returns a Stat is reported as create2. */
 function resultType(opcode: number): number {
@@ -94,11 +102,15 @@ function applyMulti(
   // Buffer the results separately, because the watch events of the multi must be sent before them.
   const results = ctx.scratch;
   results.clear();
-  ctx.state.apply(write.header, write.txn, (part, node, i) => {
-    const opcode = write.partOpcodes![i];
+  let at = 0;
+  ctx.state.apply(write.header, write.txn, (part, node) => {
+    const opcode = write.partOpcodes![at];
+    if (!endsOperation(opcode, part)) return;
+    at++;
     results.int(resultType(opcode));
     results.bool(false);
     results.int(0);
+    if (opcode === opcodes.createIfNotExists) return results.text(pathOf(part));
     if (part.kind === 'create') results.text(part.path);
     const hasStat = part.kind === 'setData' || (part.kind === 'create' && opcode !== opcodes.create);
     if (hasStat) ctx.tree.writeStat(node, results);

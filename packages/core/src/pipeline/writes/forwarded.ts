@@ -11,8 +11,10 @@ import { txnKinds } from '../../log/txn-kinds.ts';
 import type { Txn } from '../../log/txn.ts';
 import type { Forwarded } from '../connection/connection.ts';
 import { findParts } from './prepare-multi.ts';
+import { canLogAll, isKeeperWrite } from '../keeper-format/lowering.ts';
 
-const canBecome = (opcode: number, { kind }: Txn): boolean => kind === 'error' || kind === txnKinds.get(opcode);
+const canBecome = (opcode: number, { kind }: Txn): boolean =>
+  kind === 'error' || kind === txnKinds.get(opcode) || (kind === 'multi' && isKeeperWrite(opcode));
 const partsOf = (txn: Txn): readonly Txn[] => (txn.kind === 'multi' ? txn.parts : [txn]);
 
 /** Checks that a transaction's type fits the request. The cxid is not enough: server-made transactions have one too. */
@@ -21,7 +23,7 @@ export function suits({ connection, opcode, partOpcodes, body }: Forwarded, txn:
   // Such a leader is treated like an Apache one.
   if ((connection.barrier === 'sent' && body === undefined) || !canBecome(opcode, txn)) return false;
   if (txn.kind !== 'multi') return true;
-  return txn.parts.length === partOpcodes?.length && txn.parts.every((part, i) => canBecome(partOpcodes[i], part));
+  return partOpcodes !== undefined && canLogAll(partOpcodes, txn.parts);
 }
 
 /** True if a matching transaction may stem from another connection of the session. The client then gets no reply. */

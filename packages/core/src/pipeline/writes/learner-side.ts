@@ -19,6 +19,7 @@ import type { LeaderAccess, Ordering } from '../context/ordering.ts';
 import { isClientsDeleteContainer } from './prepare.ts';
 import { multiOpcodes } from './prepare-multi.ts';
 import { replyToHandshake, refuseSession } from '../context/reply.ts';
+import { clientOpcode, isKeeperWrite } from '../keeper-format/lowering.ts';
 
 interface Revalidation {
   /** The client that is resuming the session; undefined when this server revalidates it only to close it. */
@@ -141,12 +142,15 @@ export class LearnerSide {
     const at = body.at;
     if (opcode === opcodes.deleteContainer && isClientsDeleteContainer(body))
       return this.#admission.refuse(connection, xid, errorCodes.Unimplemented);
-    const partOpcodes = opcode === opcodes.multi ? multiOpcodes(body) : undefined;
+    const sent = clientOpcode(opcode);
+    const isKeeper = isKeeperWrite(opcode);
+    const partOpcodes = sent === opcodes.multi ? multiOpcodes(body, opcode) : isKeeper ? [opcode] : undefined;
     if (opcode === opcodes.closeSession) connection.state = 'ending';
     const { id } = connection.session!;
     if (connection.barrier === 'needed') this.#sendBarrier(connection, id);
-    const copy = this.#roster?.isAllCorral === false ? copyBytes(body.bytes, at, body.end) : undefined;
-    connection.waiting.push(this.#ask(connection, id, xid, opcode, { partOpcodes, bytes: body.end - at, body: copy }));
+    // Only a Corral leader accepts Keeper's writes, so their content need not be compared.
+    const copy = this.#roster?.isAllCorral === false && !isKeeper ? copyBytes(body.bytes, at, body.end) : undefined;
+    connection.waiting.push(this.#ask(connection, id, xid, sent, { partOpcodes, bytes: body.end - at, body: copy }));
     const request = { session: id, cxid: xid, opcode, body: body.bytes.subarray(at, body.end) };
     this.#leader?.forward(request, connection.identities);
   }

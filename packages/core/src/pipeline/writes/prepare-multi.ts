@@ -1,7 +1,7 @@
 // Prepares the operations (parts) of a multi in order, each seeing the effects of the earlier ones. If one fails, all
 // are rolled back, and the transaction records which failed and why.
 
-import { ProtocolError, createModes, errorCodes, opcodes } from '@corral/protocol';
+import { ProtocolError, createModes, errorCodes, opcodes, records } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
 import type { ErrorTxn, MultiTxn, SingleTxn } from '../../log/txn.ts';
 import type { Context } from '../context/context.ts';
@@ -9,6 +9,7 @@ import { createsEphemeral, prepareSingle } from './prepare.ts';
 import type { Prepared, Requester } from './prepare.ts';
 import { costs } from '../connection/work-budget.ts';
 import { accessPath } from '../../access/document.ts';
+import { keeperMulti } from '../keeper-format/lowering.ts';
 
 /** Opcode and start offset of each operation in a multi. There may be fifty thousand. */
 interface Parts {
@@ -28,6 +29,15 @@ const steps = new Map<number, (body: JuteReader, opcode: number) => number>([
   [opcodes.delete, skipPathVersion],
   [opcodes.setData, skipSetData],
   [opcodes.check, skipPathVersion],
+]);
+
+const keeperSteps: typeof steps = new Map([
+  ...steps,
+  [opcodes.checkNotExists, skipPathVersion],
+  [opcodes.createIfNotExists, (body, opcode) => (skipNode(body), opcode)],
+  [opcodes.removeRecursive, skipPathVersion],
+  [opcodes.checkStat, skipCheckStat],
+  [opcodes.tryRemove, skipPathVersion],
 ]);
 
 export interface PreparedMulti {
@@ -78,37 +88,43 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
 }
 
 /** All operations of a multi are checked against the same access rules, so none of them may change the rules. */
-function withoutRules(part: Prepared): Prepared {
+export function withoutRules(part: Prepared): Prepared {
   const isChange = typeof part !== 'number' && part.kind !== 'check' && part.kind !== 'error';
   return isChange && part.path === accessPath ? errorCodes.BadArguments : part;
 }
 
 /** Opcodes of a multi's operations, in order. Undefined for a malformed multi, which the leader will reject. */
-export function multiOpcodes(body: JuteReader): readonly number[] | undefined {
+export function multiOpcodes(body: JuteReader, multi: number): readonly number[] | undefined {
   try {
-    return findParts(body).opcodes;
+    return findParts(body, multi).opcodes;
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     return undefined;
   }
 }
 
-export function multiCreatesEphemeral(body: JuteReader): boolean {
-  const { starts, opcodes: asked } = findParts(body);
+/** True for the operations that can create an ephemeral node. */
+export const isPlainCreate = (opcode: number): boolean =>
+  opcode === opcodes.create || opcode === opcodes.create2 || opcode === opcodes.createIfNotExists;
+
+export function multiCreatesEphemeral(body: JuteReader, multi: number): boolean {
+  const { starts, opcodes: asked } = findParts(body, multi);
   return asked.some((opcode, i) => {
     body.at = starts[i];
-    return (opcode === opcodes.create || opcode === opcodes.create2) && createsEphemeral(body);
+    return isPlainCreate(opcode) && createsEphemeral(body);
   });
 }
 
-export function findParts(body: JuteReader): Parts {
+/** `multi` is the opcode of the whole request, which determines the operations that it may contain. */
+export function findParts(body: JuteReader, multi = opcodes.multi): Parts {
+  const allowed = multi === keeperMulti ? keeperSteps : steps;
   const parts: Parts = { opcodes: [], starts: [] };
   for (;;) {
     const opcode = body.int();
     const isEnd = body.bool();
     body.int();
     if (isEnd) return parts;
-    const step = steps.get(opcode);
+    const step = allowed.get(opcode);
     if (step === undefined) throw new ProtocolError(`operation ${opcode} cannot be part of a multi`);
     parts.starts.push(body.at);
     parts.opcodes.push(step(body, opcode));
@@ -124,6 +140,12 @@ function skipPath(body: JuteReader): void {
 function skipPathVersion(body: JuteReader, opcode: number): number {
   skipPath(body);
   body.int();
+  return opcode;
+}
+
+function skipCheckStat(body: JuteReader, opcode: number): number {
+  skipPathVersion(body, opcode);
+  records.statRecord.read(body);
   return opcode;
 }
 

@@ -5,6 +5,7 @@
 import {
   ProtocolError,
   errorCodes,
+  keeper,
   limits,
   opcodes,
   parentPath,
@@ -22,6 +23,7 @@ import type { Context } from '../context/context.ts';
 import type { PendingNode } from '../context/outstanding.ts';
 import { costs } from '../connection/work-budget.ts';
 import { accessPath, accessSeal } from '../../access/document.ts';
+import { startsWithKeeperPath } from '../keeper-format/paths.ts';
 
 /** The client that sent the write. */
 export interface Requester {
@@ -50,7 +52,7 @@ const sequentialFlags: ReadonlySet<number> = new Set([
   createModes.sequentialTtl,
 ]);
 const ephemeralFlags: ReadonlySet<number> = new Set([createModes.ephemeral, createModes.ephemeralSequential]);
-const undeletable: ReadonlySet<string> = new Set(Object.values(systemPaths));
+export const undeletable: ReadonlySet<string> = new Set(Object.values(systemPaths));
 
 /** The prepare function of each single write, by opcode. A multi uses the same functions. */
 const preparations = new Map<number, (ctx: Context, by: Requester, body: JuteReader, opcode: number) => Prepared>([
@@ -96,8 +98,13 @@ const otherWrites: ReadonlySet<number> = new Set([
 
 export const isWrite = (opcode: number): boolean => preparations.has(opcode) || otherWrites.has(opcode);
 
+/** True for a write to the virtual /keeper or below it. A real /keeper that predates the setting stays writable. */
+export const isReserved = ({ options, outstanding }: Context, body: JuteReader): boolean =>
+  options.keeperExtensions === true && startsWithKeeperPath(body) && outstanding.get(keeper.paths.root) === undefined;
+
 /** Validates a non-multi write and returns its transaction or error code. Throws ProtocolError if undecodable. */
 export function prepareSingle(ctx: Context, by: Requester, opcode: number, body: JuteReader): Prepared {
+  if (isReserved(ctx, body)) return errorCodes.BadArguments;
   return preparations.get(opcode)!(ctx, by, body, opcode);
 }
 

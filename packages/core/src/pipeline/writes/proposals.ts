@@ -33,6 +33,8 @@ import type { Requester } from './prepare.ts';
 import { prepareMulti } from './prepare-multi.ts';
 import { costs } from '../connection/work-budget.ts';
 import { WriteQueue } from './write-queue.ts';
+import type { PreparedMulti } from './prepare-multi.ts';
+import { clientOpcode, isKeeperWrite } from '../keeper-format/lowering.ts';
 
 /** Size limit of the ephemeral list in a closeSession. Listing 100,000 nodes takes longer than deleting them. */
 const listedBytesMax = 65536;
@@ -45,6 +47,7 @@ export interface ProposalParts {
   readonly ctx: Context;
   readonly admission: Admission;
   readonly holders: SessionOwners;
+  readonly prepareKeeperWrite: (ctx: Context, by: Requester, body: JuteReader, opcode: number) => PreparedMulti;
 }
 
 export class Proposals {
@@ -114,7 +117,8 @@ export class Proposals {
 
   /** Handles a write that a learner has forwarded. It always results in a transaction. */
   request(learner: number, request: ForwardedRequest, identities: readonly Identity[] | null): void {
-    if (!isWrite(request.opcode)) return;
+    if (!isWrite(request.opcode) && !(isKeeperWrite(request.opcode) && this.#ctx.options.keeperExtensions === true))
+      return;
     this.#ctx.audit?.forwarded(request, identities ?? []);
     try {
       const refusal = this.#forwarded(learner, request, identities);
@@ -127,7 +131,7 @@ export class Proposals {
 
   #refuse({ session, cxid, opcode }: ForwardedRequest, code: number): void {
     this.#begin();
-    this.#submit(undefined, cxid, opcode, session, { kind: 'error', code });
+    this.#submit(undefined, cxid, clientOpcode(opcode), session, { kind: 'error', code });
   }
 
   /** Proposes a forwarded write and returns 0, or returns an error code. */
@@ -212,10 +216,11 @@ export class Proposals {
   /** Prepares and proposes a write. Returns false for an operation that clients may not send. */
   #propose(connection: Connection | undefined, xid: number, opcode: number, by: Requester, body: JuteReader): boolean {
     this.#begin();
-    if (opcode === opcodes.multi) {
-      const { txn, opcodes: parts } = prepareMulti(this.#ctx, by, body);
+    if (opcode === opcodes.multi || isKeeperWrite(opcode)) {
+      const prepare = opcode === opcodes.multi ? prepareMulti : this.#parts.prepareKeeperWrite;
+      const { txn, opcodes: parts } = prepare(this.#ctx, by, body, opcode);
       const fitting = this.#fitting(txn);
-      this.#submit(connection, xid, opcode, by.session, fitting, fitting === txn ? parts : []);
+      this.#submit(connection, xid, clientOpcode(opcode), by.session, fitting, fitting === txn ? parts : []);
       return true;
     }
     const prepared = this.#prepare(by, opcode, body);

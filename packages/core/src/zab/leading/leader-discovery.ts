@@ -12,6 +12,7 @@ import {
   readAckEpoch,
   readHistoryId,
   readRosterBytes,
+  writeKeeperMark,
   writeLeaderInfo,
   writePacket,
   zxidNone,
@@ -36,7 +37,7 @@ export interface DiscoveryNext {
 export class LeaderDiscovery {
   readonly #leading: Leading;
   readonly #known: MemberState;
-  readonly #parts: Pick<RoleParts, 'disk' | 'term' | 'identity' | 'roster'>;
+  readonly #parts: Pick<RoleParts, 'app' | 'disk' | 'term' | 'identity' | 'roster'>;
   readonly #next: DiscoveryNext;
   readonly #discovery: Discovery;
   /** The leader's last zxid at its election. */
@@ -143,6 +144,7 @@ export class LeaderDiscovery {
     learner.state = 'informed';
     const frame = beginPacket(learner.out, packetTypes.leaderInfo, epochStart(this.#discovery.epoch!));
     writeLeaderInfo(learner.out);
+    if (this.#parts.app.acceptsKeeperWrites === true) writeKeeperMark(learner.out);
     endPacket(learner.out, frame);
   }
 

@@ -1,7 +1,14 @@
 // Zab's discovery phase on a learner. By accepting the epoch in LEADERINFO, it promises to follow no leader of an
 // earlier one. acceptedEpoch is durable before ACKEPOCH is sent.
 
-import { ProtocolError, epochOf, learnerProtocolVersion, readLeaderInfo, zxidNone } from '@corral/protocol';
+import {
+  ProtocolError,
+  epochOf,
+  learnerProtocolVersion,
+  readKeeperMark,
+  readLeaderInfo,
+  zxidNone,
+} from '@corral/protocol';
 import type { Epoch, QuorumPacket } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { epochStart } from '../history.ts';
@@ -39,6 +46,7 @@ export class Discovery {
   announced(packet: QuorumPacket, promised: () => void): void {
     if (readLeaderInfo(packet.data) < learnerProtocolVersion)
       throw new ProtocolError(`the protocol version of the leader is too old (minimum: ${learnerProtocolVersion})`);
+    this.#link.acceptsKeeperWrites = readKeeperMark(packet.data);
     const { known, disk } = this.#parts;
     const { epochs } = known;
     const epoch = epochOf(packet.zxid);

@@ -29,6 +29,7 @@ const touchesMax = Math.floor(limits.frameBytesMax / 12);
 export class LeaderChannel implements LeaderAccess {
   readonly #out = new JuteWriter(bytesMin);
   #link: PeerLink | undefined;
+  acceptsKeeperWrites = false;
 
   get isOpen(): boolean {
     return this.#link !== undefined;

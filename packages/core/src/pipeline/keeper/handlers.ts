@@ -1,0 +1,129 @@
+// The request handlers of a server with keeper.extensions=true.
+
+import { ProtocolError, errorCodes, keeper, opcodes, records } from '@corral/protocol';
+import type { JuteReader } from '@corral/protocol';
+import { watchKinds } from '../../watches/watch-table.ts';
+import { bytesShift, costs } from '../connection/work-budget.ts';
+import { isKeeperWrite } from '../keeper-format/lowering.ts';
+import { startsWithKeeperPath } from '../keeper-format/paths.ts';
+import { handlerByCode, read as reading } from '../requests/handlers.ts';
+import type { Handler } from '../requests/handlers.ts';
+import * as reads from '../requests/reads.ts';
+import type { ReadHandler, Request } from '../requests/reads.ts';
+import { decodeRead, isList, writeStored, writeVirtual } from './read-results.ts';
+import type { Read } from './read-results.ts';
+import type { VirtualNodes } from './virtual-nodes.ts';
+
+const multiReadParts: ReadonlySet<number> = new Set([
+  opcodes.exists,
+  opcodes.getData,
+  opcodes.getChildren,
+  opcodes.getChildren2,
+  opcodes.filteredList,
+  opcodes.listWithData,
+]);
+
+/** Work limit of the lists in a multiRead: a million children. Filters make the size of the reply no measure of it. */
+const multiReadUnitsMax = 1_000_000 * costs.child;
+
+export function keeperHandlers(nodes: VirtualNodes): Map<number, Handler> {
+  const virtualOr = (plain: ReadHandler): Handler =>
+    reading((request) => (asksForVirtual(nodes, request.body) ? readOne(nodes, request) : plain(request)));
+  const list = reading((request) => readOne(nodes, request));
+  const multiRead = reading((request) =>
+    request.connection.expectsKeeper ? readMany(nodes, request) : reads.multiRead(request),
+  );
+  const handlers = new Map([
+    ...handlerByCode,
+    [opcodes.exists, virtualOr(reads.exists)],
+    [opcodes.getData, virtualOr(reads.getData)],
+    [opcodes.getACL, virtualOr(reads.getAcl)],
+    [opcodes.getChildren, virtualOr(reads.getChildren)],
+    [opcodes.getChildren2, virtualOr(reads.getChildren)],
+    [opcodes.filteredList, list],
+    [opcodes.listWithData, list],
+    [opcodes.multiRead, multiRead],
+  ]);
+  for (const opcode of Object.values(opcodes).filter(isKeeperWrite)) handlers.set(opcode, { kind: 'write' });
+  return handlers;
+}
+
+function asksForVirtual(nodes: VirtualNodes, body: JuteReader): boolean {
+  if (!startsWithKeeperPath(body)) return false;
+  const { at } = body;
+  const path = body.text()!;
+  body.at = at;
+  return nodes.find(path) !== 'stored';
+}
+
+/** Writes the result of a read and returns 0, or writes nothing and returns an error code. */
+function serve(nodes: VirtualNodes, request: Request, read: Read): number {
+  if (read.filter > keeper.listFilters.ephemeral || read.path.includes('\0')) return errorCodes.BadArguments;
+  const node = read.mayBeVirtual ? nodes.find(read.path) : 'stored';
+  if (node === 'stored') return writeStored(request, read);
+  if (node === 'missing') return errorCodes.NoNode;
+  const { connection } = request;
+  if (read.opcode === opcodes.getData && node.path !== keeper.paths.root) connection.expectsKeeper = true;
+  writeVirtual(connection.link.out, read, node);
+  return 0;
+}
+
+function setWatch({ ctx, connection }: Request, read: Read, code: number): void {
+  const isWatchable = code === 0 || (code === errorCodes.NoNode && read.opcode === opcodes.exists);
+  if (!read.watch || !isWatchable) return;
+  ctx.work.spend(costs.watch);
+  ctx.watches.add(read.path, connection.id, isList(read) ? watchKinds.child : watchKinds.data);
+}
+
+/** Replaces the unfinished reply at `frame` with an error. */
+function abandon(request: Request, frame: number, code: number): void {
+  const { out } = request.connection.link;
+  request.ctx.work.spend((out.length - frame) >> bytesShift);
+  out.length = frame;
+  reads.fail(request, code);
+}
+
+function readOne(nodes: VirtualNodes, request: Request): void {
+  const read = decodeRead(request.opcode, request.body);
+  if (read.watch && !reads.mayWatch(request)) return;
+  const frame = reads.begin(request);
+  const code = serve(nodes, request, read);
+  setWatch(request, read, code);
+  if (code === 0) reads.done(request, frame);
+  else abandon(request, frame, code);
+}
+
+/** Keeper's multiRead. Unlike Apache's, it sets watches, and a failed read keeps its opcode and has no body. */
+function readMany(nodes: VirtualNodes, request: Request): void {
+  const { work } = request.ctx;
+  const { out } = request.connection.link;
+  const parts = decodeParts(request.body);
+  work.spend(parts.length * costs.request);
+  if (parts.some(({ watch }) => watch) && !reads.mayWatch(request)) return;
+  const spentMax = work.spent + multiReadUnitsMax;
+  const frame = reads.begin(request);
+  const codes: number[] = [];
+  for (const read of parts) {
+    if (work.spent > spentMax) return abandon(request, frame, errorCodes.BadArguments);
+    out.int(read.opcode === opcodes.filteredList ? opcodes.getChildren2 : read.opcode);
+    out.bool(false);
+    const codeAt = out.skip(4);
+    const code = serve(nodes, request, read);
+    out.setInt(codeAt, code);
+    codes.push(code);
+  }
+  records.multiHeader.write(out, { type: -1, done: true, err: -1 });
+  // Watches come last, so that a request that fails as a whole sets none.
+  parts.forEach((read, at) => setWatch(request, read, codes[at]));
+  reads.done(request, frame);
+}
+
+function decodeParts(body: JuteReader): Read[] {
+  const parts: Read[] = [];
+  for (;;) {
+    const { type, done } = records.multiHeader.read(body);
+    if (done) return parts;
+    if (!multiReadParts.has(type)) throw new ProtocolError(`operation ${type} cannot be part of a multiRead`);
+    parts.push(decodeRead(type, body));
+  }
+}
