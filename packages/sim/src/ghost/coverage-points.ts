@@ -149,6 +149,9 @@ export const marks = [
   ...['visitor children NoAuth', 'visitor multi Ok', 'visitor sync Ok', 'visitor watch Ok', 'visitor close Ok'],
   ...['an access rule forbids a read', 'an access rule withholds an event', 'visitor watch NoAuth'],
   ...['visitor setAcl Ok', 'visitor setAcl NoNode', 'visitor setAcl BadVersion', 'visitor setAcl NoAuth'],
+  // Coverage points for ClickHouse Keeper's extensions.
+  ...['visitor keeper Ok', 'visitor keeper NodeExists', 'visitor keeper NotEmpty', 'visitor keeper BadVersion'],
+  ...['a subtree is removed', 'children are listed with their data', "a leader lacks Keeper's extensions"],
   // Coverage points for local sessions.
   'a local session writes',
   'a local session becomes global',

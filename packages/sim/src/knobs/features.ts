@@ -24,6 +24,8 @@ export interface Features {
   readonly readOnly: number;
   /** If 1, clients count their xids from 1 on each connection, as kazoo does. */
   readonly xidsRestart: number;
+  /** 1: Corral servers and model clients use ClickHouse Keeper's extensions. 2: all but server 2 do. */
+  readonly keeper: number;
   /** Size limits of a request and a transaction, in bytes. Model clients test these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
@@ -41,6 +43,7 @@ export const noFeatures: Features = {
   sequencesLeft: 0,
   readOnly: 0,
   xidsRestart: 0,
+  keeper: 0,
   frameBytesMax: 1_048_575,
   txnBytesMax: 2_097_150,
 };

@@ -93,6 +93,7 @@ const most = new Map([
     (name) => [name, 1] as const,
   ),
   ['localSessions', 2],
+  ['keeper', 2],
   ['threads', 8],
   ['drill', 4],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),

@@ -19,6 +19,7 @@ import { auditWatches } from './watch-audit.ts';
 import { isWrite } from './model-client.ts';
 import type { Answer, Asked, ModelClient } from './model-client.ts';
 import { rulesPath } from './access.ts';
+import { describeParts, listEntries, performKeeper } from './keeper-model.ts';
 
 interface Requested {
   readonly client: ModelClient;
@@ -94,7 +95,8 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Featur
     lastXid.set(clientId, cxid);
     markWrite(ghost, model, request.asked, txn);
     if (hasSmallLimits(features)) checkSize(ghost, request.asked, payload.length, features);
-    const found = describeTxn(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
+    const describeLogged = request.asked.question.kind === 'keeper' ? describeParts : describeTxn;
+    const found = describeLogged(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
     const expected = performed(model, request, txn, features);
     if (expected === found) continue;
     const facts = `transaction ${hex(zxid)} is "${found}"; ${request.client.user} requested ${describeRequest(request.asked.question)}`;
@@ -111,7 +113,9 @@ function opened(ghost: Ghost, model: TreeModel, { clientId, zxid }: TxnHeader, f
   ghost.mark('a local session becomes global', upgradesSessions(features));
 }
 
-function markWrite(ghost: Ghost, model: TreeModel, { session }: Asked, txn: Txn): void {
+function markWrite(ghost: Ghost, model: TreeModel, { session, question }: Asked, txn: Txn): void {
+  if (question.kind === 'keeper' && txn.kind === 'multi')
+    ghost.mark('a subtree is removed', txn.parts.length > question.parts.length + 2);
   ghost.mark('a local session writes', !model.sessions.has(session));
   ghost.mark('a TTL node is renewed', txn.kind === 'setData' && (model.at(txn.path)?.ttlMs ?? 0) > 0);
   ghost.mark('a transaction is too long', txn.kind === 'error' && txn.code === errorCodes.BadArguments);
@@ -143,6 +147,7 @@ function performed(model: TreeModel, { client, asked }: Requested, txn: Txn, { t
     return text;
   }
   const found = (txn.kind === 'multi' ? txn.parts : [txn]).map(outcomeOf);
+  if (question.kind === 'keeper') return performKeeper(model, question, asker, found);
   let outcomes: Outcome[];
   if (question.kind === 'multi') outcomes = model.writeAll(question.parts, asker, found);
   else if (question.kind === 'create' || 'version' in question) outcomes = [model.write(question, asker, found[0])];
@@ -236,6 +241,7 @@ function checkSyncs(ghost: Ghost, visitors: readonly ModelClient[]): void {
 function checkAnswer(ghost: Ghost, model: TreeModel, { user }: ModelClient, answer: Answer): void {
   const { asked, zxid, error, reply } = answer;
   const { question } = asked;
+  if (question.kind === 'keeper' && error === 0) checkResults(ghost, user, answer, question.parts.length);
   if (!('path' in question) || question.kind === 'watch' || sessionErrors.has(error)) return;
   const isRead = !isWrite(question);
   const path = reply.path ?? question.path;
@@ -251,6 +257,11 @@ function checkAnswer(ghost: Ghost, model: TreeModel, { user }: ModelClient, answ
   if (isForbidden) expected = `error ${errorCodes.NoAuth}`;
   else if (isRead && node === undefined) expected = `error ${errorCodes.NoNode}`;
   else if (isRead && node !== undefined && !mayUse(node, user)) expected = `error ${errorCodes.NoAuth}`;
+  else if ('list' in question) {
+    const entries = listEntries(model, user, question, zxid);
+    ghost.mark('children are listed with their data', question.list.withData && (entries?.length ?? 0) > 0);
+    expected = entries === undefined ? `error ${errorCodes.NoAuth}` : describe(node, entries);
+  }
   if (!isRead && (error !== 0 || reply.stat === undefined)) return; // checked with its transaction
   const found = error === 0 ? describeReply(node, answer) : `error ${error}`;
   if (found === expected) return;
@@ -258,11 +269,27 @@ function checkAnswer(ghost: Ghost, model: TreeModel, { user }: ModelClient, answ
   ghost.fail(29, 'read exactness', `${facts}; the reference model expects ${expected}`);
 }
 
-function describe(node: ModelNode | undefined): string {
+/** The reply to Keeper's writes has one result for each operation, however many parts the transaction has. */
+function checkResults(ghost: Ghost, user: string, { zxid, reply }: Answer, operations: number): void {
+  const { payload } = ghost.proposals.get(zxid)!;
+  const { txn } = readTxnPayload(payload, 0, payload.length);
+  const expected = (txn.kind === 'multi' ? txn.parts : [txn])
+    .slice(0, operations)
+    .map((part) => outcomeOf(part).error)
+    .join();
+  if (reply.parts?.join() !== expected)
+    ghost.fail(
+      36,
+      'requests',
+      `${user} got the results ${reply.parts?.join()} for ${hex(zxid)} instead of ${expected}`,
+    );
+}
+
+function describe(node: ModelNode | undefined, listed = node?.children ?? []): string {
   if (node === undefined) return 'nothing';
   const { value, children, version, aclVersion, creates, czxid, mzxid, pzxid, owner } = node;
   const counts = `v${version} a${aclVersion} c${(2 * creates - children.length) | 0} ${children.length} children`;
-  return `"${value}" ${counts} [${children.join()}] by ${owner} ${hex(czxid)} ${hex(mzxid)} ${hex(pzxid)}`;
+  return `"${value}" ${counts} [${listed.join()}] by ${owner} ${hex(czxid)} ${hex(mzxid)} ${hex(pzxid)}`;
 }
 
 /** Formats a reply for comparison with the model. Fields that the reply lacks are taken from `node`. */

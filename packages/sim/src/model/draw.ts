@@ -4,7 +4,7 @@ import { hasQuota, hasSmallLimits, sequenceMax, wornPath } from '../knobs/featur
 import type { Knobs } from '../knobs/knobs.ts';
 import type { Random } from '../base/random.ts';
 import { frameBytes, txnBytes, usagePath, writeOfSize } from './limits.ts';
-import type { ModelRequest, Write } from './requests.ts';
+import type { KeeperWrite, ModelRequest, Read, Write } from './requests.ts';
 
 const paths = ['/v', '/v/a', '/v/b', '/v/a/x', '/v/a/y'] as const;
 
@@ -12,6 +12,7 @@ export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
   // Runs with reconfigurations disable ACL checks, so they use only open ACLs.
   const mayBePrivate = knobs.reconfigs === 0;
   const draw = (): ModelRequest[] => {
+    if (knobs.keeper > 0 && random.chance(50)) return drawKeeper(random, mayBePrivate);
     if (knobs.ttlMsMax > 0 && random.chance(25)) return drawTtl(random, knobs);
     if (knobs.aclChanges > 0 && mayBePrivate && random.chance(20)) return [drawSetAcl(random)];
     if (knobs.sequencesLeft > 0 && random.chance(30)) return drawWorn(random);
@@ -23,7 +24,7 @@ export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
 }
 
 /** Picks a cacheable read (no watch) of a node that probably exists. */
-export const drawPoll = (random: Random): ModelRequest => ({
+export const drawPoll = (random: Random): Read => ({
   kind: random.pick(['get', 'exists', 'children'] as const),
   path: random.pick(['/v', '/v', '/v/a', '/v/b']),
   watch: false,
@@ -45,6 +46,42 @@ function drawTtl(random: Random, { ttlMsMax }: Knobs): ModelRequest[] {
       { kind: 'create', ...node, mode: 'persistent' },
     ],
   ]);
+}
+
+/** Picks Keeper's operations, often after creates that are still in flight when they are prepared. */
+function drawKeeper(random: Random, mayBePrivate: boolean): ModelRequest[] {
+  const creates = paths
+    .slice(0, random.below(paths.length + 1))
+    .map((path): KeeperWrite => ({ kind: 'createIfNotExists', path, value: 'k', mode: 'persistent' }));
+  const [write, read] = [() => drawKeeperWrite(random), () => drawKeeperRead(random)];
+  const alone = (part: KeeperWrite): ModelRequest => ({ kind: 'keeper', parts: [part] });
+  return random.pick<ModelRequest[]>([
+    [alone(write())],
+    [...creates, write()].map(alone),
+    [{ kind: 'keeper', parts: [write(), drawWrite(random, mayBePrivate), write()] }],
+    [{ kind: 'keeper', parts: [...creates, write(), ...creates, write()] }],
+    [read(), { kind: 'multiRead', parts: [read(), read(), read()] }],
+  ]);
+}
+
+function drawKeeperWrite(random: Random): KeeperWrite {
+  const [path, version] = [random.pick(paths), drawVersion(random)];
+  const field = random.pick(['numChildren', 'cversion', 'aversion', 'dataLength'] as const);
+  return random.pick<KeeperWrite>([
+    { kind: 'createIfNotExists', path, value: 'if', mode: random.pick(['persistent', 'ephemeral'] as const) },
+    { kind: 'tryRemove', path, version },
+    { kind: 'checkNotExists', path, version },
+    { kind: 'checkStat', path, version, field, count: random.below(3) },
+    { kind: 'removeRecursive', path, limit: random.below(4) },
+    { kind: 'removeRecursive', path: random.pick(['/v', '/v/a']), limit: 10 },
+  ]);
+}
+
+function drawKeeperRead(random: Random): Read {
+  const watch = random.chance(60);
+  if (random.chance(40)) return { ...drawPoll(random), watch };
+  const list = { filter: random.pick(['all', 'persistent', 'ephemeral'] as const), withData: random.chance(50) };
+  return { kind: 'children', path: random.pick(['/v', '/v/a']), watch, list };
 }
 
 function drawSetAcl(random: Random): ModelRequest {

@@ -1,12 +1,13 @@
 // A model client ("visitor" in knobs and output) pipelines requests, sets watches, restores them after a reconnect, and
 // uses ACLs. It records everything that it receives, and audit.ts compares that with the tree model.
 
-import { JuteWriter, encodeText, errorCodes, eventTypes, opcodes, records, xids } from '@corral/protocol';
+import { JuteWriter, encodeText, errorCodes, eventTypes, keeper, opcodes, records, xids } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
 import { hex } from '../ghost/ghost.ts';
 import { ClientSession, planMax } from '../clients/client-session.ts';
-import { bodyOf, opcodeOf, readReply } from './requests.ts';
+import { bodyOf, needsKeeper, opcodeOf, readReply } from './requests.ts';
 import type { ModelRequest, Reply, WatchLists } from './requests.ts';
+import { hasKeeperExtensions } from '../apache/dialects.ts';
 
 export interface Asked {
   readonly session: bigint;
@@ -39,6 +40,8 @@ export type Received = readonly (Answer | Event)[];
 
 /** Maximum number of requests that a model client has in flight. */
 const windowMax = 8;
+/** Xid of the read of Keeper's feature flags, which selects Keeper's form of multiRead. */
+const flagsXid = -50;
 
 /** The watches that a client has set, as far as it knows. */
 type Watches = { readonly [K in keyof WatchLists]: Set<string> };
@@ -87,10 +90,16 @@ export class ModelClient extends ClientSession {
     const credential = new JuteWriter(64);
     records.authPacket.write(credential, { type: 0, scheme: 'digest', auth: encodeText(`${this.user}:secret`) });
     this.request(xids.auth, opcodes.auth, credential.toBytes());
+    if (this.#hasKeeper)
+      this.request(flagsXid, opcodes.getData, bodyOf({ kind: 'get', path: keeper.paths.featureFlags, watch: false }));
     const lists = this.#lists();
     if (Object.values(lists).some(({ length }) => length > 0))
       this.#ask({ kind: 'rewatch', since: this.lastZxid, lists }, xids.setWatches);
     this.#send();
+  }
+
+  get #hasKeeper(): boolean {
+    return hasKeeperExtensions(this.world.knobs, this.server);
   }
 
   #lists(): WatchLists {
@@ -104,6 +113,7 @@ export class ModelClient extends ClientSession {
   }
 
   #ask(question: ModelRequest, xid: number): void {
+    if (needsKeeper(question) && !this.#hasKeeper) return;
     const leader = [...this.world.auditor.ghost.servers.values()].find(({ leads }) => leads !== undefined);
     const asked = { session: this.session, xid, question, at: this.world.queue.now, leaderAt: leader?.applied ?? 0 };
     this.asked.push(asked);
@@ -125,26 +135,40 @@ export class ModelClient extends ClientSession {
     const zxid = frame.longNumber();
     const error = frame.int();
     if (xid === xids.watchEvent) return this.#event(zxid, frame);
-    if (xid === xids.ping || xid === xids.auth) return;
+    if (xid === xids.ping || xid === xids.auth || xid === flagsXid) return;
     const asked = this.#pending.shift();
     if (asked?.xid !== xid) {
       const facts = `${this.user} expected xid ${asked?.xid ?? 'nothing'}, but got a reply for ${xid}`;
       return this.world.auditor.ghost.fail(27, 'session order', facts);
     }
+    if (error === errorCodes.Unimplemented && asked.question.kind === 'keeper') return this.#keeperRefused();
     if (this.isWaiting) this.expectAnswer();
     else this.answerCame();
     const reply = error === 0 ? readReply(asked.question, frame) : {};
     const answer: Answer = { kind: 'answer', asked, at: this.world.queue.now, zxid, error, reply };
-    this.connections.at(-1)!.push(answer);
+    const answers = singleAnswers(answer);
+    this.connections.at(-1)!.push(...answers);
     this.world.trace.number(zxid);
     if (zxid < this.lastZxid) {
       const facts = `${this.user} has seen zxid ${hex(this.lastZxid)}, but got a reply at ${hex(zxid)}`;
       return this.world.auditor.ghost.fail(28, 'monotonic reads', facts);
     }
     this.lastZxid = zxid;
-    this.#learn(answer);
+    for (const one of answers) this.#learn(one);
     if (asked.question.kind === 'close') this.stop();
     else this.#send();
+  }
+
+  /** The server closes the connection after this reply. */
+  #keeperRefused(): void {
+    const { knobs, auditor } = this.world;
+    auditor.ghost.mark("a leader lacks Keeper's extensions");
+    if (knobs.keeper === 1 && knobs.apache === 0)
+      auditor.ghost.fail(
+        36,
+        'requests',
+        `${this.user} got Unimplemented although all servers have Keeper's extensions`,
+      );
   }
 
   #event(zxid: number, frame: JuteReader): void {
@@ -169,8 +193,20 @@ export class ModelClient extends ClientSession {
   }
 }
 
-export const isWrite = ({ kind }: ModelRequest): boolean =>
-  kind === 'create' || kind === 'set' || kind === 'setAcl' || kind === 'delete' || kind === 'multi' || kind === 'close';
+/** Splits the answer to a multiRead, whose results are checked like separate reads at one zxid. */
+function singleAnswers(answer: Answer): Answer[] {
+  const { asked, reply } = answer;
+  if (asked.question.kind !== 'multiRead') return [answer];
+  return asked.question.parts.map((question, at) => ({
+    ...answer,
+    ...reply.reads?.[at],
+    asked: { ...asked, question },
+  }));
+}
+
+const writes = new Set<ModelRequest['kind']>(['create', 'set', 'setAcl', 'delete', 'multi', 'keeper', 'close']);
+
+export const isWrite = ({ kind }: ModelRequest): boolean => writes.has(kind);
 
 const noWatches = (): Watches => ({
   data: new Set(),

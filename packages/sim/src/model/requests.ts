@@ -1,6 +1,17 @@
 // The requests of model clients, and their encoding.
 
-import { JuteWriter, addWatchModes, createModes, encodeText, openAcl, opcodes, ops, perms } from '@corral/protocol';
+import {
+  JuteWriter,
+  addWatchModes,
+  createModes,
+  encodeText,
+  keeper,
+  openAcl,
+  opcodes,
+  ops,
+  perms,
+  records,
+} from '@corral/protocol';
 import type { Acl, JuteReader, OpResponse } from '@corral/protocol';
 
 /** A write, alone or as part of a multi. */
@@ -27,6 +38,33 @@ export interface SetAcl {
   readonly version: number;
 }
 
+/** One of ClickHouse Keeper's writes. A checkStat compares one field. */
+export type KeeperWrite = { readonly path: string } & (
+  | { readonly kind: 'createIfNotExists'; readonly value: string; readonly mode: 'persistent' | 'ephemeral' }
+  | { readonly kind: 'tryRemove' | 'checkNotExists'; readonly version: number }
+  | { readonly kind: 'removeRecursive'; readonly limit: number }
+  | {
+      readonly kind: 'checkStat';
+      readonly version: number;
+      readonly field: 'numChildren' | 'cversion' | 'aversion' | 'dataLength';
+      readonly count: number;
+    }
+);
+
+/** Writes that need Keeper's extensions. One part is sent alone, and several as a multi. */
+export interface KeeperWrites {
+  readonly kind: 'keeper';
+  readonly parts: readonly (Write | KeeperWrite)[];
+}
+
+export interface Read {
+  readonly kind: 'get' | 'exists' | 'children';
+  readonly path: string;
+  readonly watch: boolean;
+  /** Makes `children` one of Keeper's lists. */
+  readonly list?: { readonly filter: keyof typeof keeper.listFilters; readonly withData: boolean };
+}
+
 export interface WatchLists {
   readonly data: readonly string[];
   readonly exist: readonly string[];
@@ -39,7 +77,9 @@ export type ModelRequest =
   | Write
   | SetAcl
   | { readonly kind: 'multi'; readonly parts: readonly Write[] }
-  | { readonly kind: 'get' | 'exists' | 'children'; readonly path: string; readonly watch: boolean }
+  | KeeperWrites
+  | Read
+  | { readonly kind: 'multiRead'; readonly parts: readonly Read[] }
   | { readonly kind: 'watch'; readonly path: string; readonly isRecursive: boolean }
   | { readonly kind: 'rewatch'; readonly since: number; readonly lists: WatchLists }
   | { readonly kind: 'sync' | 'close' };
@@ -48,11 +88,22 @@ export type ModelRequest =
 export interface Reply {
   readonly path?: string;
   readonly value?: string;
+  /** Sorted names; `name=value@mzxid` in a list with data. */
   readonly children?: readonly string[];
   readonly stat?: OpResponse<'exists'>['stat'];
   /** The error code of each operation in a multi. */
   readonly parts?: readonly number[];
+  /** The results of a multiRead. */
+  readonly reads?: readonly { readonly error: number; readonly reply: Reply }[];
 }
+
+export const needsKeeper = (question: ModelRequest): boolean =>
+  question.kind === 'keeper' || question.kind === 'multiRead' || 'list' in question;
+
+const anyStat = {
+  ...{ czxid: -1n, mzxid: -1n, pzxid: -1n, ctime: -1, mtime: -1, ephemeralOwner: -1n },
+  ...{ version: -1, cversion: -1, aversion: -1, dataLength: -1, numChildren: -1 },
+};
 
 const ownAcl: readonly Acl[] = [{ perms: perms.all, id: { scheme: 'auth', id: '' } }];
 
@@ -63,7 +114,7 @@ const sequentialModes = {
   ttl: createModes.sequentialTtl,
 };
 
-export function opcodeOf(question: ModelRequest): number {
+export function opcodeOf(question: ModelRequest | KeeperWrite): number {
   switch (question.kind) {
     case 'create':
       if (question.mode === 'ttl') return opcodes.createTTL;
@@ -75,7 +126,10 @@ export function opcodeOf(question: ModelRequest): number {
     case 'get':
       return opcodes.getData;
     case 'children':
-      return opcodes.getChildren2;
+      if (question.list === undefined) return opcodes.getChildren2;
+      return question.list.withData ? opcodes.listWithData : opcodes.filteredList;
+    case 'keeper':
+      return question.parts.length === 1 ? opcodeOf(question.parts[0]) : opcodes.multi;
     case 'watch':
       return opcodes.addWatch;
     case 'rewatch':
@@ -87,13 +141,16 @@ export function opcodeOf(question: ModelRequest): number {
   }
 }
 
-export function bodyOf(question: ModelRequest): Uint8Array {
+export function bodyOf(question: ModelRequest | KeeperWrite): Uint8Array {
+  if (question.kind === 'keeper' && question.parts.length === 1) return bodyOf(question.parts[0]);
   const w = new JuteWriter(64);
   switch (question.kind) {
     case 'multi':
+    case 'keeper':
+    case 'multiRead':
       for (const part of question.parts) {
         writePartHeader(w, opcodeOf(part), false);
-        writeWrite(w, part);
+        w.raw(bodyOf(part));
       }
       writePartHeader(w, -1, true);
       break;
@@ -101,6 +158,8 @@ export function bodyOf(question: ModelRequest): Uint8Array {
     case 'exists':
     case 'children':
       ops.getData.request.write(w, question);
+      if (question.list !== undefined) w.byte(keeper.listFilters[question.list.filter]);
+      if (question.list?.withData === true) w.raw(Uint8Array.of(1, 1));
       break;
     case 'watch': {
       const mode = question.isRecursive ? addWatchModes.persistentRecursive : addWatchModes.persistent;
@@ -127,7 +186,7 @@ export function bodyOf(question: ModelRequest): Uint8Array {
   return w.toBytes();
 }
 
-function writeWrite(w: JuteWriter, write: Write): void {
+function writeWrite(w: JuteWriter, write: Write | KeeperWrite): void {
   const { kind, path } = write;
   if (kind === 'create') {
     const acl = write.isPrivate === true ? ownAcl : openAcl;
@@ -136,6 +195,10 @@ function writeWrite(w: JuteWriter, write: Write): void {
     if (write.mode === 'ttl') w.longNumber(write.ttlMs ?? 0);
   } else if (kind === 'set')
     ops.setData.request.write(w, { path, data: encodeText(write.value), version: write.version });
+  else if (kind === 'createIfNotExists') writeWrite(w, { ...write, kind: 'create' });
+  else if (kind === 'removeRecursive') ops.removeRecursive.request.write(w, write);
+  else if (kind === 'checkStat')
+    ops.checkStat.request.write(w, { ...write, stat: { ...anyStat, [write.field]: write.count } });
   else ops.delete.request.write(w, { path, version: write.version });
 }
 
@@ -161,14 +224,30 @@ export function readReply(question: ModelRequest, body: JuteReader): Reply {
       return { value: String.fromCharCode(...(data ?? [])), stat };
     }
     case 'children': {
+      if (question.list?.withData === true) return readListWithData(body);
       const { children, stat } = ops.getChildren2.response.read(body);
       return { children: (children ?? []).map((name) => name ?? '').sort(), stat };
     }
     case 'multi':
       return { parts: readParts(body) };
+    case 'keeper':
+      return { parts: question.parts.length === 1 ? [0] : readParts(body) };
+    case 'multiRead':
+      return { reads: question.parts.map((part) => readResult(part, body)) };
     default:
       return {};
   }
+}
+
+function readListWithData(body: JuteReader): Reply {
+  const { children, stat, stats, data } = ops.listWithData.response.read(body);
+  const entries = children!.map((name, at) => `${name}=${String.fromCharCode(...data![at]!)}@${stats![at].mzxid}`);
+  return { children: entries.sort(), stat };
+}
+
+function readResult(read: Read, body: JuteReader): { error: number; reply: Reply } {
+  const { err: error } = records.multiHeader.read(body);
+  return { error, reply: error === 0 ? readReply(read, body) : {} };
 }
 
 function readParts(body: JuteReader): number[] {
@@ -179,6 +258,7 @@ function readParts(body: JuteReader): number[] {
     const code = body.int();
     codes.push(code);
     if (type === -1) body.int();
+    else if (type === opcodes.createIfNotExists) body.text();
     else if (type === opcodes.create2) ops.create2.response.read(body);
     else if (type === opcodes.setData) ops.setData.response.read(body);
   }
