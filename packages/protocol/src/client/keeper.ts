@@ -1,5 +1,6 @@
 // ClickHouse Keeper's extensions of the client protocol: their records, and the nodes that advertise them.
 
+import { intAt } from '../jute/bytes.ts';
 import { bool, bytes, int, record, text, vector } from '../jute/record.ts';
 import type { Codec } from '../jute/record.ts';
 import { statRecord } from './records.ts';
@@ -35,6 +36,14 @@ export function hasFeature(flags: Uint8Array, feature: Feature): boolean {
   const bit = featureBits[feature];
   return ((flags.at(bit >> 3) ?? 0) & (0x80 >> (bit & 7))) !== 0;
 }
+
+/** Protocol version of a ConnectRequest with `use_xid_64`. A flag for compression follows the version. */
+export const xid64Version = 11;
+const plainRequestBytes = 45;
+
+/** ClickHouse does not count its compression flag in the length of the ConnectRequest at bytes[at, end). */
+export const uncountedBytes = (bytes: Uint8Array, at: number, end: number): number =>
+  end - at >= 8 && intAt(bytes, at) === plainRequestBytes && intAt(bytes, at + 4) === xid64Version ? 1 : 0;
 
 /** Which children a list returns. */
 export const listFilters = { all: 0, persistent: 1, ephemeral: 2 } as const;

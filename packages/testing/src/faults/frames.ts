@@ -1,6 +1,6 @@
 // Splits a connection's bytes into frames, and extracts the operation and paths of each.
 
-import { JuteReader, JuteWriter, errorCodes, opName, ops, records } from '@corral/protocol';
+import { JuteReader, JuteWriter, errorCodes, keeper, opName, ops, records } from '@corral/protocol';
 import type { ErrorName, OpName, OpRow } from '@corral/protocol';
 
 /** Maximum frame length, 64 MiB. A larger length prefix means that the sender does not speak ZooKeeper's protocol. */
@@ -9,6 +9,7 @@ const lengthMax = 64 << 20;
 /** Cuts a stream into frames, lengths included. Invalid data is passed on unchanged. */
 export class FrameSplitter {
   #rest = new Uint8Array(0);
+  #isFirst = true;
 
   push(bytes: Uint8Array): Uint8Array[] {
     const all = new Uint8Array(this.#rest.length + bytes.length);
@@ -17,11 +18,13 @@ export class FrameSplitter {
     const frames: Uint8Array[] = [];
     let at = 0;
     while (all.length - at >= 4) {
-      const length = new DataView(all.buffer).getInt32(at);
+      const length =
+        new DataView(all.buffer).getInt32(at) + (this.#isFirst ? keeper.uncountedBytes(all, at, all.length) : 0);
       const end = length < 0 || length > lengthMax ? all.length : at + 4 + length;
       if (end > all.length) break;
       frames.push(all.subarray(at, end));
       at = end;
+      this.#isFirst = false;
     }
     this.#rest = all.slice(at);
     return frames;

@@ -1,6 +1,6 @@
 // Session lifecycle on the server that the client is connected to: create, resume, upgrade, expire and close.
 
-import { errorCodes, formatZxid, opcodes, traceContext } from '@corral/protocol';
+import { errorCodes, formatZxid, keeper, opcodes, traceContext } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import type { Limit } from '../../contract/effects.ts';
@@ -15,7 +15,7 @@ import type { LearnerSide } from '../writes/learner-side.ts';
 import { LocalSessions, asksForEphemeral } from './local-sessions.ts';
 import type { Proposals } from '../writes/proposals.ts';
 import { replyToHandshake, refuseClient, refuseSession } from '../context/reply.ts';
-import { readConnectRequest, xid64Version } from '../keeper-format/handshake.ts';
+import { readConnectRequest } from '../keeper-format/handshake.ts';
 import { clientOpcode } from '../keeper-format/lowering.ts';
 import { WideXids } from '../keeper-format/wide-xids.ts';
 
@@ -54,7 +54,7 @@ export class Sessions {
     const ctx = this.#ctx;
     const request = readConnectRequest(body, ctx.options.keeperExtensions === true);
     if (typeof request === 'string') return this.#refuseVariant(connection, request);
-    if (request.protocolVersion === xid64Version) connection.wideXids = new WideXids();
+    if (request.protocolVersion === keeper.xid64Version) connection.wideXids = new WideXids();
     connection.knowsReadOnly = body.remaining > 0;
     const mayBeReadOnly = connection.knowsReadOnly && body.bool();
     connection.sendsContext =

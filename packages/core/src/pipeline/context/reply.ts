@@ -1,12 +1,11 @@
 // Writes reply frames, and updates the statistics for `cons` and the metrics.
 
-import { formatSessionId, limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
+import { formatSessionId, keeper, limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import type { ClientRefusal, RefusalFacts } from '../../contract/probe.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from './context.ts';
 import { bytesShift } from '../connection/work-budget.ts';
-import { xid64Version } from '../keeper-format/handshake.ts';
 
 /** Begins a reply frame; write the body to `connection.link.out`, then call `endReply` with the result. */
 export function beginReply(connection: Connection, xid: number, zxid: number, err: number): number {
@@ -68,7 +67,7 @@ export function replyToHandshake(ctx: Context, connection: Connection, accepted:
   const isValid = accepted && session !== undefined;
   ctx.audit?.handshakeDone(connection, isValid);
   const frame = out.beginFrame();
-  out.int(connection.wideXids === undefined ? 0 : xid64Version);
+  out.int(connection.wideXids === undefined ? 0 : keeper.xid64Version);
   out.int(isValid ? session.timeoutMs : 0);
   out.long(isValid ? session.id : 0n);
   out.buffer(isValid ? ctx.passwords.of(session.id) : new Uint8Array(limits.passwordBytes));

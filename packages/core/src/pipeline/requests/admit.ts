@@ -2,7 +2,16 @@
 // unless an earlier write of the connection is in flight. Writes are prepared at once and answered when applied.
 // Replies keep the request order.
 
-import { JuteReader, JuteWriter, ProtocolError, clientName, errorCodes, records, traceContext } from '@corral/protocol';
+import {
+  JuteReader,
+  JuteWriter,
+  ProtocolError,
+  clientName,
+  errorCodes,
+  keeper,
+  records,
+  traceContext,
+} from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { isAdmitted } from './auth.ts';
 import { receiveName } from './client-name.ts';
@@ -16,7 +25,6 @@ import { refuseClient, replyHeader } from '../context/reply.ts';
 import { BufferPool } from '../connection/buffer-pool.ts';
 import { bytesShift, costs } from '../connection/work-budget.ts';
 import type { ClientRefusal } from '../../contract/probe.ts';
-import { uncountedBytes } from '../keeper-format/handshake.ts';
 import type { WideXids } from '../keeper-format/wide-xids.ts';
 import { handlerByCode } from './handlers.ts';
 import type { Handler } from './handlers.ts';
@@ -93,7 +101,7 @@ export class Admission {
     let at = start;
     while (end - at >= 4 && connection.isOpen) {
       let length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
-      if (connection.state === 'greeting') length += uncountedBytes(bytes, at, end);
+      if (connection.state === 'greeting') length += keeper.uncountedBytes(bytes, at, end);
       if (refusesFrame(this.#ctx, connection, length, this.#next)) this.#ctx.disconnect(connection);
       if (!connection.isOpen || end - at - 4 < length || this.#mustStall(connection)) break;
       at += 4 + length;
