@@ -72,7 +72,7 @@ async function turnWithTabs(loaded: Loaded, browser: Browser): Promise<Turn> {
   const [overview, log] = [await context.newPage(), await context.newPage()];
   await overview.goto(`${base}overview`);
   await log.goto(`${base}log`);
-  await overview.locator('.sparkline svg').first().waitFor();
+  await overview.locator('.chart svg').first().waitFor();
   const newest = log.locator('tbody a').first();
   const before = await newest.textContent();
   const result = await turn(loaded);

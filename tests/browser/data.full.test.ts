@@ -19,13 +19,13 @@ test('a search has a URL, shows excerpts, and explains a bad pattern', async () 
   await tab.page.keyboard.press('Enter');
   await tab.sees('The search is complete');
   await tab.page.reload();
-  await tab.sees('1 in all');
+  await tab.hasRows(1);
   await tab.sees('/apps/billing/config');
   await tab.accessible();
   await tab.screenshot('search-results');
   for (const word of ['illin', '/billing']) {
     await tab.visit(`search?glob=${word}`);
-    await tab.sees('2 in all');
+    await tab.hasRows(2);
   }
   tab.expect(/status of 400/);
   await tab.visit('search?regex=(');
@@ -66,8 +66,11 @@ test('recipes are recognised, and a deadlock is red until it ends', async ({ ser
   await a.create('/flags', '{}');
   for (const path of ['/flags', '/missing']) await a.exists(path, { watch: () => {} });
   const tab = await open('recipes', { viewport: { width: 1280, height: 1400 } });
+  await tab.sees('/services/shop');
+  expect(await tab.page.getByText('/workers').count()).toBe(0);
+  await tab.page.getByRole('link', { name: 'such as groups (1)' }).click();
   const expected = {
-    '/locks/accounts': /deadlock.*lock.*holds.*billing-1.*waits.*shop-2/,
+    '/locks/accounts': /deadlocklockState.*holds.*billing-1.*waits.*shop-2/,
     '/locks/orders': /deadlock.*lock or election.*holds.*shop-2.*waits.*billing-1/,
     '/locks/catalog': /read-write lock.*holds: read/,
     '/limits/exports': /semaphore.*Permits3.*holds.*holds/,
@@ -85,14 +88,28 @@ test('recipes are recognised, and a deadlock is red until it ends', async ({ ser
   await tab.accessible();
   await tab.screenshot('recipes-deadlock');
   await held.release();
-  await tab.page.getByText('Deadlock:').waitFor({ state: 'detached' });
+  await tab.page.getByText('Wait-for graph').waitFor({ state: 'detached' });
+});
+
+test('the node of a lock shows its holder and queue, and lists them by sequence number', async ({ zk }) => {
+  for (const name of ['z', 'a', 'm'])
+    await zk.create(`/invoices/_c_${name}-lock-`, `worker-${name}`, {
+      mode: 'ephemeralSequential',
+      parents: 'persistent',
+    });
+  const tab = await open('tree?path=/invoices');
+  await tab.sees(/holds.*worker-z.*waits.*worker-a.*waits.*worker-m/);
+  await tab.sees(/z-lock-0+.*a-lock-0+1.*m-lock-0+2/, '[role=tree]');
+  await tab.accessible();
+  await zk.delete('/invoices/_c_z-lock-0000000000');
+  await tab.sees(/holdsworker-a/);
 });
 
 test('hostile paths spoil no more than their own cards', async ({ zk }) => {
   for (const name of ['a\u2028b', 'x'.repeat(20_000)])
     await zk.create(`/hostile/${name}/member`, '', { mode: 'ephemeral', parents: 'persistent' });
   const prepare = (tab: Tab) => tab.expect(/status of 431/);
-  const tab = await open('recipes?path=/hostile', { prepare });
+  const tab = await open('recipes?path=/hostile&groups=true', { prepare });
   await tab.sees('/hostile/a\\u2028b');
   await tab.sees('The path is too long for HTTP');
 });

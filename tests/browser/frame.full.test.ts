@@ -53,16 +53,17 @@ test('a killed server brings a banner; the page recovers, and an edit survives',
   const reader = await open('tree?path=/app', { at });
   reader.expect(/ERR_(CONNECTION|INCOMPLETE|EMPTY)/, /status of (401|503)/);
   await tab.button('Edit').click();
-  await tab.page.getByRole('textbox', { name: 'Data' }).fill('typed before the crash');
+  await tab.edit('typed before the crash');
   await at.stop('SIGKILL');
   await reader.sees('The server does not answer');
+  await reader.sees('Unreachable', 'header');
   await reader.sees('plain', 'main');
   await reader.screenshot('banner');
   await at.start();
   await reader.page.locator('.banner:empty').waitFor({ state: 'attached' });
   await zk.set('/app', 'after the crash');
   await reader.sees('after the crash', 'main');
-  expect(await tab.page.getByRole('textbox', { name: 'Data' }).inputValue()).toEqual('typed before the crash');
+  expect(await tab.draft()).toEqual('typed before the crash');
 });
 
 test('a token in the address logs in, and leaves the address; a wrong one says so', async () => {
@@ -147,10 +148,12 @@ test('the keyboard alone finds a node, edits it and runs a command', async ({ zk
   await tab.sees('data of /keys/beta/leaf');
   await tabTo('button:text-is("Edit")');
   await keys.press('Enter');
-  await tab.page.locator('textarea:focus').waitFor();
+  await tab.page.locator('.cm-content:focus').waitFor();
   await keys.press('Control+a');
   await keys.type('by: key/board');
-  await tabTo('button:text-is("Save")');
+  await tabTo('button:text-is("Review changes")');
+  await keys.press('Enter');
+  await tab.sees('by: key/board', 'ins');
   await keys.press('Enter');
   await tab.page.locator('dialog').waitFor({ state: 'detached' });
   expect(await zk.getText('/keys/beta/leaf')).toEqual('by: key/board');
@@ -163,6 +166,22 @@ test('the keyboard alone finds a node, edits it and runs a command', async ({ zk
   await tab.sees('Open this help');
   await keys.press('/');
   await tab.page.locator('input[name=glob]:focus').waitFor();
+});
+
+test('the box at the top completes paths, and finds nodes by name', async ({ zk }) => {
+  await zk.create('/kafka/brokers/orders', 'twelve partitions', { parents: 'persistent' });
+  const tab = await open('help');
+  const box = tab.page.getByRole('combobox');
+  await tab.page.locator('.jump').click();
+  await box.fill('/kafka/bro');
+  await tab.sees('/kafka/brokers', 'dialog');
+  await box.press('Tab');
+  await tab.sees('/kafka/brokers/orders', 'dialog');
+  await tab.accessible();
+  await box.fill('rder');
+  await tab.sees('Search paths for: rder');
+  await tab.page.getByRole('option', { name: '/kafka/brokers/orders' }).click();
+  await tab.sees('twelve partitions');
 });
 
 test('language and theme change at once, and stay after a reload', async () => {

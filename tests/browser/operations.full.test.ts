@@ -24,7 +24,7 @@ let leader: Server;
 /** A client of the leader. */
 let zk: Client;
 
-// The tests run in order on one ensemble. The last two kill and remove a member.
+// The tests run in order on one ensemble. The last three kill and remove members.
 beforeAll(async () => {
   ensemble = await Ensemble.prepare(3, { portInLine: true, settings });
   const consoles = ensemble.members.map(({ sid, adminPort }) => `${sid}=http://127.0.0.1:${adminPort}`).join();
@@ -76,7 +76,7 @@ test('the live log follows, pauses, filters, and shows how a write was committed
   await inspect(tab, 'decision');
 
   await tab.visit('log?view=history&path=/app/config&exact=true');
-  await tab.sees('4 in all');
+  await tab.hasRows(4);
 });
 
 test('the watches are ranked, paged, and lead from a path to its sessions', async () => {
@@ -89,7 +89,7 @@ test('the watches are ranked, paged, and lead from a path to its sessions', asyn
   expect(await tab.page.locator('.bars dt').count()).toEqual(20);
   await inspect(tab, 'watches');
   await tab.button('Load more').click();
-  await tab.sees('121 in all');
+  await tab.hasRows(121);
   await tab.page.locator('tbody').getByRole('link', { name: '2', exact: true }).click();
   await tab.sees(`0x${zk.session!.id.toString(16)}`, 'table');
 });
@@ -142,14 +142,14 @@ test('the overview of a follower shows the ring, draws its charts, and notices a
   const tab = await open('', { at: follower });
   await tab.sees('3 of 3 voters are serving');
   await tab.page.getByRole('img', { name: new RegExp(`${leader.sid}: leader, 0x`) }).waitFor();
-  await tab.sees(/now \d+, peak \d+/, '.card:has(h2:text-is("Connections"))');
-  await tab.page.locator('.sparkline').last().scrollIntoViewIfNeeded();
+  await tab.sees('Healthy', 'header');
+  await tab.sees(/^\d\d:\d\d/, '.chart .time-tick');
+  await tab.sees('0 ms', '.chart .value-tick');
   await inspect(tab, 'overview');
-  await tab.page.getByRole('link', { name: 'Show axes and values' }).click();
-  await tab.page.locator('.chart canvas').nth(3).waitFor();
-  await inspect(tab, 'overview-full');
   await doomed.stop('SIGKILL');
   await tab.sees(new RegExp(`server ${doomed.sid} .* is unreachable`), '.alerts');
+  await tab.sees('Degraded', 'header');
+  await tab.sees(`Server ${doomed.sid} went down`);
   await tab.sees('One more failure loses the quorum');
   await tab.page.getByText('中文', { exact: true }).click();
   await tab.sees(new RegExp(`服务器 ${doomed.sid}（.*）无法连接：端口上没有服务`), '.alerts');
@@ -191,4 +191,23 @@ test('a change of the members is previewed, and applied only for the super user'
   await tab.visit(`cluster?leaving=${follower.sid}`);
   await tab.button('Apply').click();
   await tab.sees('2 of 2 voters are serving');
+});
+
+test('a lost quorum shows on every page, and the page recovers with the ensemble', async () => {
+  const [follower] = ensemble.others(leader);
+  const tab = await open('help', { at: follower });
+  tab.expect(/status of 503/, /ERR_INCOMPLETE/);
+  await tab.sees('Healthy', 'header');
+  await leader.stop('SIGKILL');
+  await tab.sees('Down', 'header');
+  await tab.sees('This server sees no quorum');
+  await tab.visit('cluster');
+  await tab.sees(`Lost the leader, server ${leader.sid}`);
+  await tab.sees('was removed');
+  await inspect(tab, 'down');
+  await tab.visit('tree?path=/app');
+  await tab.sees('Not serving', '.panel');
+  await leader.start();
+  await tab.sees('Healthy', 'header');
+  await tab.sees('replicas', '.panel');
 });

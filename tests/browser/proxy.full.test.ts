@@ -61,8 +61,8 @@ test.for([
   await zk.set('/app', 'from the event stream');
   await tab.sees('from the event stream', 'pre');
   await tab.page.getByRole('button', { name: /^Edit/ }).first().click();
-  await tab.page.locator('textarea').fill('edited');
-  await tab.page.getByRole('button', { name: /^Save/ }).click();
+  await tab.edit('edited');
+  await tab.save();
   await until(async () => (await zk.getText('/app')) === 'edited');
 
   const page = await tab.page.context().newPage();

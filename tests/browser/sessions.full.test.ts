@@ -23,7 +23,7 @@ async function silentSession(address: string): Promise<string> {
   await once(relay.listen(0, '127.0.0.1'), 'listening');
   const client = await connect(`127.0.0.1:${(relay.address() as AddressInfo).port}`, { sessionTimeout: 4000 });
   const id = idOf(client);
-  await client.create('/silent', '', { mode: 'ephemeral' });
+  await client.create('/locks/reindex/lock-', '', { mode: 'ephemeralSequential', parents: 'persistent' });
   relay.close();
   for (const [near, far] of pairs) {
     near.destroy();
@@ -50,7 +50,7 @@ test('a session is found by a hostile identity, and ended', async ({ server, zk 
   await tab.sees('digest:<img src=x>\\u202eevil');
   await tab.screenshot('sessions-list');
   await tab.page.getByRole('searchbox').fill('EVIL');
-  await tab.sees('1 in all');
+  await tab.hasRows(1);
   await tab.page.getByRole('link', { name: id }).click();
   await tab.sees('The session is alive.');
   await tab.button('End session').click();
@@ -63,9 +63,11 @@ test('a session is found by a hostile identity, and ended', async ({ server, zk 
 test('the autopsy blames a silent client, in both languages', async () => {
   const tab = await open(`sessions?id=${silent}`);
   await tab.sees('The client was silent');
+  await tab.sees('lock /locks/reindex');
   await tab.accessible();
   await tab.screenshot('sessions-autopsy');
-  await tab.visit('sessions?state=ended');
+  await tab.visit('sessions?state=ended&filter=reindex');
+  await tab.hasRows(1);
   await tab.sees('expired');
   await tab.screenshot('sessions-ended');
   await tab.visit('sessions?id=<b>');

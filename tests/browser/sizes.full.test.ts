@@ -6,17 +6,18 @@ import { assert } from 'vitest';
 import { root } from '../harness/places.ts';
 import { open, test } from './fixtures.ts';
 
-const budgets = { firstPage: 40_000, allPages: 150_000, explorer: 250_000 };
+const budgets = { firstPage: 40_000, allPages: 150_000, editor: 130_000, explorer: 250_000 };
+const editor = 'src/tree/editor.tsx';
 const directory = join(root, 'packages', 'console', 'dist', 'ui');
 
 type Manifest = Record<string, { file: string; imports?: string[]; dynamicImports?: string[] }>;
 
-/** The files that these chunks load, also later on, except by way of the explorer. */
+/** The files that these chunks load, also later on, except by way of the explorer or the editor. */
 function reached(manifest: Manifest, starts: readonly string[]): string[] {
   const keys = new Set(starts);
   for (const key of keys)
     for (const next of [...(manifest[key].imports ?? []), ...(manifest[key].dynamicImports ?? [])])
-      if (!next.startsWith('src/explorer/')) keys.add(next);
+      if (!next.startsWith('src/explorer/') && next !== editor) keys.add(next);
   return [...keys].map((key) => manifest[key].file);
 }
 
@@ -33,19 +34,21 @@ test('the first page loads at most 40 kB of JavaScript until the reader does som
       page.on('request', (request) => loaded.push(...(/assets\/.*\.js$/.exec(request.url()) ?? []))),
   });
   // The charts are the last thing to come, and a line has a second point only after the page has been live for a while.
-  await tab.page.locator('.card:last-child .sparkline path[d*="L"]').waitFor({ state: 'attached' });
+  await tab.page.locator('.chart:last-child path[d*="L"]').waitFor({ state: 'attached' });
   await tab.settled();
   assert(loaded.length > 1, 'no script was seen');
   within('firstPage', loaded);
 });
 
-test('all pages take at most 150 kB, and the explorer with its worker at most 250 kB more', () => {
+test('all pages take at most 150 kB, the editor 130 kB more, and the explorer with its worker 250 kB more', () => {
   const manifest = JSON.parse(readFileSync(join(directory, '.vite', 'manifest.json'), 'utf8')) as Manifest;
   const ofPages = reached(manifest, ['index.html']);
   const all = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.js'));
+  const ofEditor = reached(manifest, [editor]).filter((file) => !ofPages.includes(file));
   within('allPages', ofPages);
+  within('editor', ofEditor);
   within(
     'explorer',
-    all.filter((file) => !ofPages.includes(file)),
+    all.filter((file) => !ofPages.includes(file) && !ofEditor.includes(file)),
   );
 });

@@ -60,6 +60,29 @@ export class Tab {
     await this.page.locator(within).getByText(text).filter({ visible: true }).first().waitFor();
   }
 
+  /** Waits until the tables of the page have this many rows. */
+  async hasRows(count: number): Promise<void> {
+    await this.page.waitForFunction((wanted) => document.querySelectorAll('tbody tr').length === wanted, count);
+  }
+
+  /** Replaces the text in the data editor. */
+  async edit(text: string): Promise<void> {
+    await this.page.locator('.cm-content').press('ControlOrMeta+a');
+    await this.page.keyboard.insertText(text);
+  }
+
+  /** The text in the data editor, if it is short enough to be rendered whole. */
+  async draft(): Promise<string> {
+    await this.page.locator('.cm-content').waitFor();
+    return (await this.page.locator('.cm-line').allTextContents()).join('\n');
+  }
+
+  /** Reviews and saves the text in the data editor. */
+  async save(): Promise<void> {
+    await this.button('Review changes').click();
+    await this.button('Save').click();
+  }
+
   /** The button with exactly this name. */
   button(name: string): Locator {
     return this.page.getByRole('button', { name, exact: true });

@@ -35,8 +35,8 @@ test('data is shown in the format that fits, beside watchers and quota', async (
     properties: ['# pool\nsize=10\nurl = jdbc:db', 'jdbc:db'],
     hex: [Uint8Array.of(0xff, 0, 0x41), 'ff 00 41'],
     gzip: [gzipSync('packed words'), 'packed words'],
-    bomb: [gzipSync(Buffer.alloc(64 << 20, 'x')), 'It unpacks to more than 1 MiB'],
-    long: ['y'.repeat(500_000), 'Showing the first 16 KiB of 488 KiB'],
+    bomb: [gzipSync(Buffer.alloc(64 << 20, 'x')), 'It unpacks to more than 1.0 MB'],
+    long: ['y'.repeat(500_000), 'Showing the first 16.4 kB of 500 kB'],
   } as const;
   const tab = await open('tree');
   for (const [name, [content, text]] of Object.entries(shown)) {
@@ -55,15 +55,39 @@ test('data is shown in the format that fits, beside watchers and quota', async (
   await tab.sees('4,321');
 });
 
+test('the editor formats JSON, locates an error, and shows a diff before it saves', async ({ zk }) => {
+  await zk.create('/config', '{"id":12345678901234567890,"replicas":3}');
+  const tab = await open('tree?path=/config');
+  expect(await tab.page.locator('.switch a').allInnerTexts()).toEqual(['JSON', 'Text', 'Hex']);
+  await tab.button('Edit').click();
+  const draft = await tab.draft();
+  await tab.edit(draft.replace(': 3', ': 5,,'));
+  await tab.sees('Invalid JSON at line 3, column 17.');
+  await tab.page.locator('.cm-lintRange-error').waitFor();
+  await tab.accessible();
+  await tab.button('Review changes').click();
+  await tab.button('Save invalid JSON').waitFor();
+  await tab.button('Back').click();
+  await tab.edit('{"id":12345678901234567890,   "replicas":5}');
+  await tab.button('Format').click();
+  await expect.poll(() => tab.draft()).toBe(draft.replace(': 3', ': 5'));
+  await tab.button('Review changes').click();
+  await tab.sees('"replicas": 3', 'del');
+  expect(await tab.page.locator('ins').allInnerTexts()).toEqual(['  "replicas": 5']);
+  await tab.button('Save').click();
+  await closed(tab);
+  expect(await zk.getText('/config')).toBe('{"id":12345678901234567890,"replicas":5}');
+});
+
 test('two tabs that edit one node meet in the conflict dialog, and a merge keeps both changes', async ({ zk }) => {
   await zk.create('/both', 'host=a\r\nport=1\r\nuser=u\r\nmode=fast');
   const [first, second] = [await open('tree?path=/both'), await open('tree?path=/both')];
   for (const tab of [first, second]) await tab.button('Edit').click();
-  await field(first, 'Data').fill('host=b\nport=1\nuser=u\nmode=safe');
-  await field(second, 'Data').fill('host=a\nport=1\nuser=u\nmode=slow');
-  await press(first, 'Save');
+  await first.edit('host=b\nport=1\nuser=u\nmode=safe');
+  await second.edit('host=a\nport=1\nuser=u\nmode=slow');
+  await first.save();
   await closed(first);
-  await press(second, 'Save');
+  await second.save();
   await second.sees('Someone else changed this node');
   expect(await second.page.locator('.diff ins').allInnerTexts()).toEqual(['host=b', 'mode=safe', 'mode=slow']);
   expect((await zk.exists('/both'))!.version).toEqual(1);
@@ -71,9 +95,9 @@ test('two tabs that edit one node meet in the conflict dialog, and a merge keeps
   await second.screenshot('tree-conflict');
   await press(second, 'Merge and review');
   await second.sees('Resolve the parts');
-  const draft = await field(second, 'Data').inputValue();
-  await field(second, 'Data').fill(draft.replace(/<{7}[^]*/, 'mode=slow'));
-  await press(second, 'Save');
+  const draft = await second.draft();
+  await second.edit(draft.replace(/<{7}[^]*/, 'mode=slow'));
+  await second.save();
   await closed(second);
   expect(await zk.getText('/both')).toEqual('host=b\r\nport=1\r\nuser=u\r\nmode=slow');
 });
@@ -87,8 +111,8 @@ test('a write between the last look and the save is a conflict too', async ({ zk
     await route.continue();
   });
   await tab.button('Edit').click();
-  await field(tab, 'Data').fill('slower');
-  await press(tab, 'Save');
+  await tab.edit('slower');
+  await tab.save();
   await tab.sees('faster', '.diff');
   await press(tab, 'Overwrite with mine');
   await closed(tab);

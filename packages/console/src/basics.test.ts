@@ -11,6 +11,7 @@ import { link, parseRoute } from './router.ts';
 import { reasonsInChinese } from './strings/alerts.ts';
 import { errorsInChinese } from './strings/errors.ts';
 import { visible } from './ui/safe.tsx';
+import { timeTicks, valueTicks } from './ui/ticks.ts';
 
 it('reads back any parameter of a link, and any address as some route', () => {
   fc.assert(
@@ -41,6 +42,17 @@ it('writes a minute and more in two whole units', () => {
     '1 h 5 min',
     '1 d 1 h',
   ]);
+});
+
+it('gives every chart a few ticks that cover its values and lie within its time span', () => {
+  fc.assert(
+    fc.property(fc.double({ min: 0, max: 1e9, noNaN: true }), fc.integer({ min: 1e4, max: 864e5 }), (peak, span) => {
+      const [levels, times] = [valueTicks(peak), timeTicks(18e11 - span, 18e11, 6)];
+      expect(levels.at(-1)).toBeGreaterThanOrEqual(peak);
+      expect(times.filter((time) => time < 18e11 - span || time > 18e11)).toEqual([]);
+      expect([levels, times].filter(({ length }) => length < 2 || length > 7)).toEqual([]);
+    }),
+  );
 });
 
 it('words an alert in Chinese, and takes no value for a placeholder', () => {

@@ -2,16 +2,12 @@
 
 import { language } from './preferences.ts';
 
+export { byteText as formatBytes } from '@corral/protocol';
+
 /** 1234567 as 1,234,567; a fraction keeps at most two digits. */
 export const formatCount = (count: number): string => count.toLocaleString('en', { maximumFractionDigits: 2 });
 
 const short = (value: number): string => String(Math.abs(value) >= 100 ? Math.round(value) : +value.toPrecision(3));
-
-/** Formats a byte count: 1536 as 1.5 KiB. */
-export function formatBytes(bytes: number): string {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${short(bytes / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
-}
 
 const units = [
   [86_400_000, 'd', '天'],
@@ -36,6 +32,14 @@ export function formatDuration(ms: number): string {
 
 /** Milliseconds since 1970 in the user's time zone, as 2026-01-31 17:05:09. The nodes that a server starts with have the time 0. */
 export const formatTime = (ms: number): string => (ms === 0 ? '–' : new Date(ms).toLocaleString('sv'));
+
+/** An age in its largest unit, as 5 min ago. */
+export function formatAge(ms: number): string {
+  const isEnglish = language.value === 'en';
+  if (ms < 60_000) return isEnglish ? 'just now' : '刚刚';
+  const unit = units.findIndex(([size]) => ms >= size);
+  return inUnit(Math.floor(ms / units[unit][0]), unit) + (isEnglish ? ' ago' : '前');
+}
 
 /** The time of day alone, as 17:05:09. */
 export const formatClock = (ms: number): string => formatTime(ms).slice(11);

@@ -5,10 +5,12 @@ import type { Ensemble, Member } from '@corral/api';
 import { api } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { formatCount } from '../format.ts';
-import { MemberRing, quorumText, roleText, toneOf } from '../overview/members.tsx';
+import { quorumText, roleText, toneOf } from '../overview/members.tsx';
+import { Timeline } from '../overview/timeline.tsx';
 import { reasonText } from '../overview/wording.ts';
 import { t } from '../strings/cluster.ts';
 import { titles } from '../strings/frame.ts';
+import { t as health } from '../strings/health.ts';
 import { Badge, Card, Notice, Page } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
@@ -25,7 +27,6 @@ export function ClusterPage() {
         {(ensemble) => (
           <>
             <Card title={t.members} hint={quorumText(ensemble)}>
-              <MemberRing ensemble={ensemble} />
               <Members ensemble={ensemble} />
               {ensemble.version !== null && (
                 <details>
@@ -38,6 +39,9 @@ export function ClusterPage() {
                   </pre>
                 </details>
               )}
+            </Card>
+            <Card title={health.timeline} hint={health.timelineHint}>
+              <Timeline />
             </Card>
             {ensemble.version === null ? (
               <Notice>{t.standalone}</Notice>

@@ -11,6 +11,7 @@ import { Badge, Field, Notice, Page } from '../ui/layout.tsx';
 import { useAction } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
 import { Loading, Problem } from '../ui/states.tsx';
+import { OutageNotice } from './health.tsx';
 
 /** The server id, the user's identities, and the login or logout button. */
 export function Account() {
@@ -19,7 +20,7 @@ export function Account() {
   const { server, identities, loggedIn } = me.value;
   const names = identities
     .filter(({ scheme, id }) => scheme !== 'ip' && id !== '')
-    .map(({ scheme, id }) => (scheme === 'token' ? `token:${id}` : id));
+    .map(({ scheme, id }) => (scheme === 'token' ? t.administrator : id));
   return (
     <>
       {server.id !== null && <Badge>{t.server(server.id)}</Badge>}
@@ -78,6 +79,7 @@ export function Banner() {
   return (
     <div class="banner">
       {!isReachable.value && <Notice tone="bad">{t.gone}</Notice>}
+      {isReachable.value && <OutageNotice />}
       {isReachable.value && trouble && <Notice tone="warn">{t[trouble]}</Notice>}
       {me.value && !can('read') && (
         <Notice tone="warn">

@@ -8,10 +8,11 @@ import { language, theme } from '../preferences.ts';
 import { link, route } from '../router.ts';
 import { groups, t, titles } from '../strings/frame.ts';
 import { Icon } from '../ui/icon.tsx';
-import { Notice, Page } from '../ui/layout.tsx';
+import { Page } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
-import { Loading, Problem } from '../ui/states.tsx';
+import { Loading, NotLoaded, Problem } from '../ui/states.tsx';
 import { Account, Banner, Gate } from './account.tsx';
+import { HealthBadge } from './health.tsx';
 import { Palette, isPaletteOpen } from './palette.tsx';
 import './frame.css';
 
@@ -54,6 +55,7 @@ export function Frame() {
           {t.goToHint} <kbd>:</kbd>
         </button>
         <span class="grow" />
+        <HealthBadge />
         <Account />
         <Switches />
       </header>
@@ -120,11 +122,7 @@ function Content({ page }: { readonly page: PageRow }) {
   return (
     <Page title={titles[page.id]}>
       <Problem error={thrown} retry={retry} />
-      {error !== undefined && (
-        <Notice tone="bad">
-          {t.notLoaded} <button onClick={() => location.reload()}>{t.reload}</button>
-        </Notice>
-      )}
+      {error !== undefined && <NotLoaded />}
     </Page>
   );
 }

@@ -1,32 +1,64 @@
-// The command palette, opened with `:`. It jumps to a page or a node, and passes other input to the Console page.
+// The command palette, opened with `:`. It completes paths, finds nodes and pages, and passes commands to the shell.
 
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
+import { api, can } from '../api/client.ts';
 import { pages } from '../pages.ts';
 import type { PageRow } from '../pages.ts';
 import { go, link } from '../router.ts';
 import { t, titles } from '../strings/frame.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
+import { useLoad } from '../ui/load.ts';
 import { visible } from '../ui/safe.tsx';
 
 export const isPaletteOpen = signal(false);
 
 type Choice = readonly [icon: PageRow['id'], text: string, href: string];
 
+const nodesMax = 8;
+const debounceMs = 120;
+
+/** The paths that complete a typed path, or some whose names contain a typed word. */
+async function nodesFor(typed: string, signal: AbortSignal): Promise<string[]> {
+  await new Promise((resolve) => setTimeout(resolve, debounceMs));
+  if (!can('read')) return [];
+  if (typed.startsWith('/')) {
+    const parent = typed.slice(0, typed.lastIndexOf('/'));
+    const query = { path: parent || '/', from: typed.slice(parent.length + 1) || undefined, limit: nodesMax };
+    const { children } = await api('GET /tree', { query }, signal);
+    return children.map(({ name }) => `${parent}/${name}`).filter((path) => path.startsWith(typed) && path !== typed);
+  }
+  if (!/^[^\s/]{2,200}$/.test(typed)) return [];
+  // One request scans only a part of a large tree. The Search page scans all of it.
+  const { matches } = await api('GET /search', { query: { glob: `*${typed}*`, limit: nodesMax } }, signal);
+  return matches.map(({ path }) => path);
+}
+
 function choicesFor(typed: string): Choice[] {
-  if (typed.startsWith('/')) return [['tree', `${t.openNode}: ${typed}`, link('tree', { path: typed })]];
+  if (typed.startsWith('/'))
+    return [['tree', `${t.openNode}: ${typed}`, link('tree', { path: typed.replace(/(?<=.)\/$/, '') })]];
   const word = typed.toLowerCase();
-  const named = pages.filter(({ id }) => id.startsWith(word) || titles[id].toLowerCase().startsWith(word));
-  const choices = named.map(({ id }): Choice => [id, titles[id], link(id)]);
-  if (typed !== '') choices.push(['console', `${t.runCommand}: ${typed}`, link('console', { line: typed })]);
-  return choices;
+  const named = pages
+    .filter(({ id }) => id.startsWith(word) || titles[id].toLowerCase().startsWith(word))
+    .map(({ id }): Choice => [id, titles[id], link(id)]);
+  if (typed === '') return named;
+  const command: Choice = ['console', `${t.runCommand}: ${typed}`, link('console', { line: typed })];
+  const searches: Choice[] = [
+    ['search', `${t.searchPaths}: ${typed}`, link('search', { glob: typed })],
+    ['search', `${t.searchData}: ${typed}`, link('search', { text: typed })],
+  ];
+  return typed.includes(' ') ? [...named, command, ...searches] : [...named, ...searches, command];
 }
 
 /** The command palette dialog, rendered while `isPaletteOpen` is true. */
 export function Palette() {
   const [{ typed, at }, setState] = useState({ typed: '', at: 0 });
-  const choices = choicesFor(typed.trim());
+  const nodes = useLoad((signal) => nodesFor(typed.trim(), signal), [typed]).value ?? [];
+  const fixed = choicesFor(typed.trim());
+  // Nodes come last, so that a late response does not change what Enter opens.
+  const choices = [...fixed, ...nodes.map((path): Choice => ['tree', path, link('tree', { path })])];
+  const completion = nodes.at(Math.max(0, at - fixed.length));
   const close = () => (isPaletteOpen.value = false);
   const take = ([, , href]: Choice) => {
     close();
@@ -37,6 +69,7 @@ export function Palette() {
     if (event.isComposing) return;
     if (step !== undefined) setState({ typed, at: (at + step) % choices.length });
     else if (event.key === 'Enter') take(choices[at]);
+    else if (event.key === 'Tab' && !event.shiftKey && completion) setState({ typed: `${completion}/`, at: 0 });
     else return;
     event.preventDefault();
   };
@@ -59,10 +92,11 @@ export function Palette() {
           {choices.map((choice, index) => (
             <li id={`choice-${index}`} role="option" aria-selected={index === at} onClick={() => take(choice)}>
               <Icon name={choice[0]} />
-              {visible(choice[1])}
+              {visible(choice[1].slice(0, 400))}
             </li>
           ))}
         </ul>
+        {completion && <small class="muted">{t.tabCompletes}</small>}
       </div>
     </Dialog>
   );

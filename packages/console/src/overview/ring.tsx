@@ -15,7 +15,7 @@ export interface Seat {
   readonly isObserver?: boolean;
 }
 
-const [width, height, radius] = [440, 270, 92];
+const [width, height, radius] = [440, 246, 84];
 /** Most servers for which the diagram has room to show a note per server. */
 const notedMax = 9;
 

@@ -16,6 +16,7 @@ import { Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
 import { identityIn } from './recognize.ts';
 import type { Party, Recipe } from './recognize.ts';
+import './recipes.css';
 
 type Figures = Partial<Record<'items' | 'taken' | 'dead' | 'permits', number>> & { readonly isOpen?: boolean };
 
@@ -56,12 +57,25 @@ async function dataOf(parties: readonly Party[], signal: AbortSignal): Promise<M
   return data;
 }
 
-interface RecipeCardProps {
-  readonly recipe: Recipe;
-  readonly isDeadlocked: boolean;
+/** Refines the kind of a recipe by the data of its participants. */
+function nameOfKind({ kind, parties }: Recipe, data: readonly string[]): keyof typeof recipeNames {
+  if (kind === 'group' && data.some((text) => identityIn(text).isInstance)) return 'service';
+  if (kind !== 'lock') return kind;
+  // Corral's recipes write this JSON, and its elections share the names of a lock only in kazoo's layout.
+  const isCorralLock =
+    data.some((text) => text.startsWith('{"id":') && text.includes('"since":')) &&
+    !parties[0].path.includes('__lock__');
+  return isCorralLock ? 'lock' : 'lockOrElection';
 }
 
-export function RecipeCard({ recipe, isDeadlocked }: RecipeCardProps) {
+interface RecipeCardProps {
+  readonly recipe: Recipe;
+  readonly isDeadlocked?: boolean;
+  /** Default: the recipe's path. */
+  readonly title?: string;
+}
+
+export function RecipeCard({ recipe, isDeadlocked, title }: RecipeCardProps) {
   const [count, setCount] = useState(8);
   const shown = recipe.parties.slice(0, count);
   const details = useLoad(
@@ -69,9 +83,7 @@ export function RecipeCard({ recipe, isDeadlocked }: RecipeCardProps) {
     [],
   );
   useEffect(() => ((details.value ?? details.error) ? details.reload() : undefined), [recipe, count]);
-  const isService =
-    recipe.kind === 'group' && [...(details.value?.data.values() ?? [])].some((data) => identityIn(data).isInstance);
-  const name = isService ? 'service' : recipe.kind;
+  const name = nameOfKind(recipe, [...(details.value?.data.values() ?? [])]);
   const doubt = Object.hasOwn(doubts, name) && doubts[name as keyof typeof doubts];
   const badges = (
     <>
@@ -80,7 +92,7 @@ export function RecipeCard({ recipe, isDeadlocked }: RecipeCardProps) {
     </>
   );
   return (
-    <Card title={<PathLink path={recipe.path} />} actions={badges}>
+    <Card title={title ?? <PathLink path={recipe.path} />} actions={badges}>
       <Loaded of={details}>
         {({ figures: { isOpen, ...counts }, data }) => (
           <>

@@ -42,7 +42,7 @@ export function WaitForGraph({ edges: all }: { readonly edges: readonly Edge[] }
   const viewBox = `${-width / 2} 0 ${width} ${rows.length * rowHeight}`;
   return (
     <Card title={t.graph} hint={t.graphHint}>
-      {red.size > 0 && <Notice tone="bad">{t.deadlock}</Notice>}
+      <Notice tone="bad">{t.deadlock}</Notice>
       <svg class="wait-for" viewBox={viewBox} role="img" aria-label={words.join('; ')}>
         {arcs.map((arc) => (
           <Arrow {...arc} />

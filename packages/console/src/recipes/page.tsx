@@ -1,4 +1,4 @@
-// The Recipes page. Two searches find ephemerals and marker nodes, which recognize.ts classifies. barriers.ts adds the
+// The Locks & queues page. Two searches find ephemerals and marker nodes, which recognize.ts classifies. barriers.ts adds the
 // barriers that only watches reveal.
 
 import type { Match, RouteInput } from '@corral/api';
@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import { api, can } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { formatCount } from '../format.ts';
-import { route, setParams } from '../router.ts';
+import { linkWith, route, setParams } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
 import { t } from '../strings/recipes.ts';
@@ -18,9 +18,8 @@ import { Extent } from '../ui/table.tsx';
 import { findBarriers } from './barriers.ts';
 import { RecipeCard } from './card.tsx';
 import { WaitForGraph } from './graph.tsx';
-import { markPattern, recognize } from './recognize.ts';
+import { isPlainParent, markPattern, recognize } from './recognize.ts';
 import { waitFor } from './wait-for.ts';
-import './recipes.css';
 
 /** A search ends after this many matches. */
 const matchesMax = 10_000;
@@ -61,7 +60,7 @@ async function scan(path: string, signal: AbortSignal) {
 }
 
 export function RecipesPage() {
-  const { path = '/', filter = '' } = route.value.params;
+  const { path = '/', filter = '', groups } = route.value.params;
   const [count, setCount] = useState(12);
   const found = useLoad((signal) => scan(path, signal), [path]);
   useRefresh(
@@ -87,28 +86,28 @@ export function RecipesPage() {
       <Loaded of={found}>
         {({ recipes: all, edges, isPartial, lacksBarriers, closed }) => {
           const stuck = new Set(edges.flatMap(({ lock, inCycle }) => (inCycle ? [lock] : [])));
-          const recipes = all
-            .filter((one) => one.path.includes(filter))
+          const matching = all.filter((one) => one.path.includes(filter));
+          const recipes = matching
+            .filter((one) => groups !== undefined || !isPlainParent(one))
             .sort((a, b) => Number(stuck.has(b.path)) - Number(stuck.has(a.path)));
           return (
             <>
               {isPartial && <Notice tone="warn">{t.partial(formatCount(matchesMax))}</Notice>}
               {closed > 0 && <Notice tone="warn">{search.closed(formatCount(closed))}</Notice>}
-              {edges.length > 0 && <WaitForGraph edges={edges} />}
-              {all.length === 0 && <Empty>{t.nothing}</Empty>}
+              {stuck.size > 0 && <WaitForGraph edges={edges} />}
+              {recipes.length === 0 && <Empty>{t.nothing}</Empty>}
               <div class="grid recipes">
                 {recipes.slice(0, count).map((recipe) => (
                   <RecipeCard key={recipe.path} recipe={recipe} isDeadlocked={stuck.has(recipe.path)} />
                 ))}
               </div>
-              <p class="muted">{!can('inspect') ? t.noBarriers : lacksBarriers ? t.someBarriers : t.ownBarriers}</p>
-              {all.length > 0 && (
-                <Extent
-                  count={Math.min(count, recipes.length)}
-                  total={all.length}
-                  more={count < recipes.length ? () => setCount(count * 2) : undefined}
-                />
+              {count < recipes.length && (
+                <Extent count={count} total={recipes.length} more={() => setCount(count * 2)} />
               )}
+              {matching.length > recipes.length && (
+                <a href={linkWith({ groups: true })}>{t.showGroups(formatCount(matching.length - recipes.length))}</a>
+              )}
+              <p class="muted">{!can('inspect') ? t.noBarriers : lacksBarriers ? t.someBarriers : t.ownBarriers}</p>
             </>
           );
         }}

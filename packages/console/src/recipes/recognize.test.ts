@@ -25,6 +25,7 @@ describe('recognition', () => {
     ["Curator's lock", [`/l/_c_b-lock-${n(2)}`, `/l/_c_a-lock-${n(1)}`], [], 'lock /l holds,waits'],
     ['a name with a line separator', ['/a\u2028b/c'], [], 'group /a\u2028b present'],
     ['a lock with a line separator', [`/a\u2029/lock-${n(1)}`], [], 'lock /a\u2029 holds'],
+    ['a lock beside another ephemeral', ['/l/status', `/l/lock-${n(1)}`], [], 'lock /l holds'],
     ["kazoo's lock", [`/l/ab__lock__${n(1)}`], [], 'lock /l holds'],
     [
       "Curator's readers",

@@ -58,6 +58,16 @@ function placeOf(table: typeof places, path: string): readonly [RecipeKind, stri
   return undefined;
 }
 
+/** The kind and path of the recipe that an ephemeral node belongs to. `group` if its name follows no convention. */
+export const recipeOf = (path: string): readonly [RecipeKind, string] => placeOf(places, path)!;
+
+/** True for the recipes whose children queue by sequence number. */
+export const hasWaitQueue = (kind: RecipeKind): boolean => kind === 'lock' || kind === 'rwLock' || kind === 'election';
+
+/** True for a mere parent of ephemeral nodes: no child is named like a kazoo party member or a service instance. */
+export const isPlainParent = ({ kind, parties }: Recipe): boolean =>
+  kind === 'group' && !parties.some(({ path }) => /__party__|\/[\da-f]{8}-[\da-f-]{27}$/.test(path));
+
 /** Returns the recipes that these ephemeral nodes and persistent marker nodes belong to, sorted by path. */
 export function recognize(ephemerals: readonly Match[], marked: readonly Match[]): Recipe[] {
   const found = new Map<string, { kind: RecipeKind; nodes: Match[] }>();
@@ -68,7 +78,7 @@ export function recognize(ephemerals: readonly Match[], marked: readonly Match[]
     known.nodes.push(...nodes);
     found.set(path, known);
   };
-  for (const node of ephemerals) add(...placeOf(places, node.path)!, [node]);
+  for (const node of ephemerals) add(...recipeOf(node.path), [node]);
   for (const { path, stat } of marked) {
     const place = stat?.ephemeralOwner ? undefined : placeOf(marks, path);
     // `ready` is a common name, so it marks a barrier only if there are participants.
@@ -83,7 +93,10 @@ export function recognize(ephemerals: readonly Match[], marked: readonly Match[]
   const recipes = [...found].map(([path, { kind, nodes }]) => ({
     kind,
     path,
-    parties: partiesOf(kind, inLine(nodes)),
+    parties: partiesOf(
+      kind,
+      inLine(hasWaitQueue(kind) ? nodes.filter((node) => recipeOf(node.path)[0] !== 'group') : nodes),
+    ),
   }));
   return recipes.sort((a, b) => (a.path < b.path ? -1 : 1));
 }

@@ -3,12 +3,13 @@
 import type { Match, RouteInput } from '@corral/api';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { api } from '../api/client.ts';
-import { formatBytes, formatCount, formatTime } from '../format.ts';
+import { formatBytes, formatCount } from '../format.ts';
 import { go, link, route } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/search.ts';
+import { Ago } from '../ui/ago.tsx';
 import { Card, Field, Notice, Page, PathLink } from '../ui/layout.tsx';
 import { usePaged } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
@@ -45,42 +46,60 @@ export function SearchPage() {
     go(link('search', Object.fromEntries(new FormData(first.current!.form!)) as Record<string, string>));
     setSearches(searches + 1);
   };
+  const [isExpanded, setExpanded] = useState(false);
+  const showsAll = isExpanded || Object.keys(params).some((name) => name !== 'glob' && name !== 'text');
   // Resets the form when Back or Forward changes the query.
   useEffect(() => first.current!.form!.reset(), [href]);
 
   return (
     <Page title={titles.search} hint={t.hint}>
       <form class="card conditions" onSubmit={submit}>
-        {Object.entries(fields).map(([name, example], index) => (
-          <Field label={t[name as keyof typeof fields]}>
-            {example === null ? (
-              <input name={name} type="number" min={0} defaultValue={params[name] ?? ''} />
-            ) : (
-              <input
-                ref={index === 0 ? first : null}
-                data-filter
-                name={name}
-                placeholder={example}
-                spellcheck={false}
-                defaultValue={params[name] ?? ''}
-              />
-            )}
-          </Field>
-        ))}
-        <Field label={t.kind}>
-          <select name="kind">
-            <option value="">{t.anyKind}</option>
-            {(['persistent', 'ephemeral', 'container', 'ttl'] as const).map((kind) => (
-              <option value={kind} ref={(option) => void (option && (option.defaultSelected = kind === params.kind))}>
-                {kinds[kind]}
-              </option>
-            ))}
-          </select>
-        </Field>
-        <button class="primary">{t.search}</button>
+        {Object.entries(fields)
+          .slice(0, showsAll ? undefined : 2)
+          .map(([name, example], index) => (
+            <Field label={t[name as keyof typeof fields]}>
+              {example === null ? (
+                <input name={name} type="number" min={0} defaultValue={params[name] ?? ''} />
+              ) : (
+                <input
+                  ref={index === 0 ? first : null}
+                  data-filter
+                  name={name}
+                  placeholder={example}
+                  spellcheck={false}
+                  defaultValue={params[name] ?? ''}
+                />
+              )}
+            </Field>
+          ))}
+        {showsAll && <KindField />}
+        <div class="row">
+          <button class="primary">{t.search}</button>
+          {!showsAll && (
+            <button type="button" class="quiet" onClick={() => setExpanded(true)}>
+              {t.moreConditions}
+            </button>
+          )}
+        </div>
       </form>
       {(searches > 0 || Object.keys(params).length > 0) && <Results key={`${searches} ${href}`} />}
     </Page>
+  );
+}
+
+function KindField() {
+  const chosen = route.value.params.kind;
+  return (
+    <Field label={t.kind}>
+      <select name="kind">
+        <option value="">{t.anyKind}</option>
+        {(['persistent', 'ephemeral', 'container', 'ttl'] as const).map((kind) => (
+          <option value={kind} ref={(option) => void (option && (option.defaultSelected = kind === chosen))}>
+            {kinds[kind]}
+          </option>
+        ))}
+      </select>
+    </Field>
   );
 }
 
@@ -152,6 +171,6 @@ function columnsFor({ contains }: Query): Column<Match>[] {
     { title: common.path, cell: ({ path }) => <PathLink path={path} /> },
     ...(contains ? [excerpt] : []),
     { title: t.size, numeric: true, cell: ({ stat }) => stat && formatBytes(stat.dataLength) },
-    { title: t.modified, numeric: true, cell: ({ stat }) => stat && formatTime(stat.mtime) },
+    { title: t.modified, numeric: true, cell: ({ stat }) => stat && <Ago time={stat.mtime} /> },
   ];
 }

@@ -16,9 +16,10 @@ import { Empty, Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
 import { Bars } from './bars.tsx';
+import { LostNodes } from './lost-nodes.tsx';
 import { storyOf } from './story.ts';
 import type { Story } from './story.ts';
-import { Client, Ending, serverName, toneOf } from './words.tsx';
+import { Client, Ending, Unheard, serverName, toneOf } from './words.tsx';
 
 export function Autopsy({ id }: { readonly id: string }) {
   const isId = /^0x[0-9a-f]{1,16}$/.test(id);
@@ -81,7 +82,9 @@ function Findings({ id, answer }: { readonly id: string; readonly answer: Answer
   const tone = verdict.cause === 'unknown' ? 'warn' : end === null ? 'good' : toneOf(end);
   return (
     <>
-      {unheard.length > 0 && <Unheard id={id} unheard={unheard} />}
+      <Unheard title={t.incomplete} members={unheard}>
+        {t.askAll} <code>corral session why {id}</code>
+      </Unheard>
       <Notice tone={tone}>
         <strong>{text(serverName(verdict.server), formatDuration(verdict.ms ?? 0))}</strong>
         {isEnsemble && <div>{t.asked(asked)}</div>}
@@ -108,33 +111,6 @@ function Findings({ id, answer }: { readonly id: string; readonly answer: Answer
   );
 }
 
-/** Lists the members that did not respond. Shown above the session's diagnosis, which their data could change. */
-function Unheard({ id, unheard }: { readonly id: string; readonly unheard: Answer['unheard'] }) {
-  return (
-    <Notice tone="warn">
-      <div>
-        <strong>{t.incomplete}</strong>
-        <ul>
-          {unheard.map(({ server, url, reason }) => (
-            <li>
-              {url === null ? (
-                serverName(server)
-              ) : (
-                <a href={`${url}/ui/${link('sessions', { id })}`}>{serverName(server)}</a>
-              )}
-              :{' '}
-              <span lang="en">
-                <Safe text={reason} max={200} />
-              </span>
-            </li>
-          ))}
-        </ul>
-        {t.askAll} <code>corral session why {id}</code>
-      </div>
-    </Notice>
-  );
-}
-
 const serverColumn = (isEnsemble: boolean): Column<{ readonly server: number }>[] =>
   isEnsemble ? [{ title: t.serverColumn, cell: ({ server }) => server }] : [];
 
@@ -143,6 +119,7 @@ function Summary({ session, moves, returnedAt, recordingSince }: Story) {
   return (
     <Facts
       rows={[
+        session.lost && [t.lost, <LostNodes session={session} />],
         [t.began, startedAt === null ? t.before(formatTime(recordingSince)) : formatTime(startedAt)],
         [
           t.timeout,

@@ -1,10 +1,10 @@
-// Spans of time as bars on a shared axis: the lifetimes in the list, and the lanes of one session's timeline.
+// Spans of time as bars on a shared axis: the lanes of one session's timeline.
 
 import type { Tone } from '../ui/layout.tsx';
 import './sessions.css';
 
 /** A time interval, with both ends in milliseconds since 1970. */
-export interface Span {
+interface Span {
   readonly from: number;
   readonly to: number;
 }
@@ -23,7 +23,7 @@ export function Bars({
   const percent = (time: number) =>
     Math.min(100, Math.max(0, (100 * (time - axis.from)) / Math.max(1, axis.to - axis.from)));
   return (
-    <svg class="bars" aria-hidden="true">
+    <svg class="spans" aria-hidden="true">
       {spans.map(({ from, to, tone }) => {
         const width = Math.max(widthMin, percent(to) - percent(from));
         return (

@@ -15,7 +15,7 @@ import { Safe } from '../ui/safe.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
-import { localized } from './wording.ts';
+import { localized, unitOf } from './wording.ts';
 import './settings.css';
 
 type Outcome = RouteOutput<'POST /config'>;
@@ -48,7 +48,13 @@ export function SettingsPage() {
       <Tabs label={t.view} param="view" options={views} />
       {server !== 0 && (
         <Notice>
-          {t.member(server)} <code>corral config diff</code> <code>corral config set KEY=VALUE --all</code>
+          <span>{t.member(server)}</span>
+          <span>
+            {t.compareAll} <kbd>corral config diff</kbd>
+          </span>
+          <span>
+            {t.changeAll} <kbd>corral config set KEY=VALUE --all</kbd>
+          </span>
         </Notice>
       )}
       {outcome?.changes.map(({ key, value, keep }) => (
@@ -107,7 +113,8 @@ const columnsOf = (edit: Edit): Column<Setting>[] => [
     title: t.value,
     cell: (setting) => (
       <>
-        <Value of={setting.value} /> {isChanged(setting) && <Badge tone="warn">{t.changed}</Badge>}
+        <Value of={setting.value} /> <span class="muted">{Number(setting.value) > 0 && unitOf(setting)}</span>{' '}
+        {isChanged(setting) && <Badge tone="warn">{t.changed}</Badge>}
         {isChanged(setting) && (
           <p class="muted">
             {t.atStart} <Value of={setting.started} />

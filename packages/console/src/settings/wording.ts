@@ -13,3 +13,17 @@ export function localized<S extends Readonly<Record<'key' | 'chapter' | 'meaning
     meaning: meaningsInChinese[key.replace('ssl.quorum.', 'ssl.')] ?? meaning,
   };
 }
+
+const symbols: Readonly<Record<string, string>> = {
+  milliseconds: 'ms',
+  seconds: 's',
+  minutes: 'min',
+  hours: 'h',
+  bytes: 'B',
+};
+
+/** The unit of a numeric setting, from a description such as "a whole number of hours"; otherwise empty. */
+export function unitOf({ expects }: { readonly expects: string }): string {
+  const unit = /^a whole number of (\w+)/.exec(expects)?.[1] ?? '';
+  return symbols[unit] ?? (language.value === 'en' || unit.endsWith('B') ? unit : '');
+}

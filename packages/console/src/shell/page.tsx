@@ -1,4 +1,4 @@
-// The Console page: the zkCli-compatible shell. A link can prefill a command, but only the user can run it.
+// The Shell page: the zkCli-compatible shell. A link can prefill a command, but only the user can run it.
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { formatCount } from '../format.ts';

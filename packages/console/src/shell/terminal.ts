@@ -1,4 +1,4 @@
-// The shell of the Console page. It outlives the page, so output and history survive navigation.
+// The shell of the Shell page. It outlives the page, so output and history survive navigation.
 
 import { ZkError } from '@corral/client/core';
 import { Shell, ShellError, WatchBook, complete, errorLine, textOf, tokens } from '@corral/shell';

@@ -46,7 +46,7 @@ export function StoragePage() {
 }
 
 function Summary({ snapshots, logs, purge, slowFsyncs, backupRefusal, snapDir, logDir }: Storage) {
-  const amount = ({ files, bytes }: Storage['logs']) => t.amount(formatBytes(bytes), files);
+  const amount = ({ files, bytes }: Storage['logs']) => (files === 0 ? t.nothing : t.amount(formatBytes(bytes), files));
   return (
     <>
       <Facts

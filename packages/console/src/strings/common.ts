@@ -19,7 +19,7 @@ export const common = strings({
   yes: ['yes', '是'],
   no: ['no', '否'],
   more: ['Load more', '加载更多'],
-  all: [(count: string) => `${count} in all`, (count: string) => `共 ${count} 项`],
+  all: [(count: string) => `Total: ${count}`, (count: string) => `共 ${count} 项`],
   part: [
     (count: string, total: string) => `Showing ${count} of ${total}`,
     (count: string, total: string) => `显示 ${count} 项，共 ${total} 项`,
@@ -30,5 +30,6 @@ export const common = strings({
   ],
   cut: [(count: string) => `… ${count} more characters`, (count: string) => `… 另有 ${count} 个字符`],
   failed: ['The operation failed', '操作失败'],
+  byServer: ['the server', '服务器'],
   time: ['Time', '时间'],
 });

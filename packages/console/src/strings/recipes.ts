@@ -1,4 +1,4 @@
-// Texts of the Recipes page.
+// Texts of the Locks & queues page.
 
 import { strings } from './table.ts';
 
@@ -17,8 +17,17 @@ export const t = strings({
       `The scan stopped after ${count} nodes, so recipes and waiters may be missing. Choose a narrower path.`,
     (count: string) => `扫描在找到 ${count} 个节点后停止，可能遗漏了部分 recipe 和等待者。请缩小搜索范围。`,
   ],
+  holderAndQueue: ['Holder and queue', '持有者与等待队列'],
+  unlisted: [
+    (count: string) => `The queue has ${count} more nodes.`,
+    (count: string) => `队列中还有 ${count} 个节点。`,
+  ],
+  showGroups: [
+    (count: string) => `Show other nodes with ephemeral children, such as groups (${count})`,
+    (count: string) => `显示其他带有临时子节点的节点，例如成员组（${count} 个）`,
+  ],
   state: ['State', '状态'],
-  who: ['Client', '客户端'],
+  who: ['Name', '名称'],
   age: ['Age', '时长'],
   token: ['Token', 'fencing token'],
   holds: ['holds', '持有'],
@@ -70,7 +79,8 @@ export const t = strings({
 });
 
 export const recipeNames = strings({
-  lock: ['lock or election', '锁或选举'],
+  lock: ['lock', '锁'],
+  lockOrElection: ['lock or election', '锁或选举'],
   rwLock: ['read-write lock', '读写锁'],
   semaphore: ['semaphore', '信号量'],
   election: ['election', '选举'],
@@ -83,7 +93,7 @@ export const recipeNames = strings({
 
 /** Caveats for the recipe kinds that node names cannot identify with certainty. */
 export const doubts = strings({
-  lock: [
+  lockOrElection: [
     "kazoo's Election and Curator's LeaderSelector look exactly like a lock.",
     'kazoo 的 Election 和 Curator 的 LeaderSelector 使用与锁完全相同的节点。',
   ],

@@ -15,6 +15,7 @@ export const t = strings({
   kind: ['Kind', '类型'],
   anyKind: ['any', '不限'],
   search: ['Search', '搜索'],
+  moreConditions: ['More conditions', '更多条件'],
   stop: ['Stop', '停止'],
   results: ['Results', '结果'],
   progress: [

@@ -16,6 +16,15 @@ export const endings = strings({
   unseen: ['ended, cause not recorded', '已结束，本机无记录'],
 });
 
+/** The meanings of an ephemeral node that a session lost. */
+export const losses = strings({
+  lock: ['lock', '锁'],
+  leadership: ['leadership', 'Leader 身份'],
+  place: ['place in queue', '排队位置'],
+  lockOrPlace: ['lock or place in queue', '锁或排队位置'],
+  node: ['node', '节点'],
+});
+
 export const closers = strings({
   client: ['by the client or the network', '客户端或网络断开'],
   end: ['with the session', '随会话结束'],
@@ -111,12 +120,13 @@ export const t = strings({
   server: [(id: number) => `server ${id}`, (id: number) => `服务器 ${id} `],
   thisServer: ['this server', '本服务器'],
   anotherServer: ['another server', '其他服务器'],
-  listView: [
-    (id: number, role: string) =>
-      `This is the view of server ${id} (${role}). It knows all sessions, but addresses, watches and latency only of its own clients.`,
-    (id: number, role: string) =>
-      `这是服务器 ${id}（${role}）的视角。它知道所有会话，但只知道自己的客户端的地址、监听和延迟。`,
+  partialList: [
+    'Watches and latency are missing for the clients of these members:',
+    '缺少以下成员上客户端的监听数和延迟：',
   ],
+  filter: ['Name, address or lock', '名称、地址或锁'],
+  lost: ['Lost', '失去'],
+  unnamed: [(count: string) => `ephemerals not listed: ${count}`, (count: string) => `${count} 个未列出的临时节点`],
   asked: [(list: string) => `Servers that responded: ${list}.`, (list: string) => `已响应的服务器：${list}。`],
   incomplete: [
     'This result is incomplete. These members did not respond, and may have more data:',
@@ -131,12 +141,10 @@ export const t = strings({
   ],
   state: ['State', '状态'],
   none: [
-    'There is no such session. The filter looks at id, address, identity and kind of end.',
-    '没有符合条件的会话。可以按 ID、地址、身份和结束方式筛选。',
+    'There is no such session. The filter looks at name, id, address, identity, lost nodes and kind of end.',
+    '没有符合条件的会话。可以按名称、ID、地址、身份、失去的节点和结束方式筛选。',
   ],
   client: ['Client', '客户端'],
-  at: [(server: string) => `at ${server}`, (server: string) => `在${server}`],
-  notHere: ['not connected here', '未连接到本机'],
   timeout: ['Timeout', '超时'],
   ephemerals: ['Ephemerals', '临时节点'],
   watches: ['Watches', '监听'],

@@ -15,9 +15,11 @@ export const t = strings({
     '可热更新的配置项能在服务器运行时修改，重启后失效。其他配置项需要重启才能修改。',
   ],
   member: [
-    (id: number) => `These are the settings of server ${id} alone. To compare or change all members:`,
-    (id: number) => `这里只是服务器 ${id} 的配置项。要比较或修改所有成员，请运行：`,
+    (id: number) => `These are the settings of server ${id} alone.`,
+    (id: number) => `这里只是服务器 ${id} 的配置项。`,
   ],
+  compareAll: ['Compare all:', '比较所有成员：'],
+  changeAll: ['Change all:', '修改所有成员：'],
   view: ['Which settings', '显示范围'],
   none: [
     'No setting matches. The All tab lists every setting.',

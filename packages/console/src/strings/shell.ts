@@ -1,4 +1,4 @@
-// Texts of the Console page.
+// Texts of the Shell page.
 
 import { strings } from './table.ts';
 

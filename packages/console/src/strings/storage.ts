@@ -10,6 +10,7 @@ export const t = strings({
     (bytes: string, files: number) => `${bytes} in ${files} ${files === 1 ? 'file' : 'files'}`,
     (bytes: string, files: number) => `${bytes}，${files} 个文件`,
   ],
+  nothing: ['nothing', '无'],
   purgeable: ['A purge would delete', '可清理'],
   slowFsyncs: ['Slow fsyncs', '慢 fsync'],
   purge: ['Purge plan', '清理计划'],

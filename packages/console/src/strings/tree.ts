@@ -25,7 +25,6 @@ export const t = strings({
   text: ['Text', '文本'],
   noData: ['The node holds no data.', '节点没有数据。'],
   masked: ['The setting console.mask hides this data.', '数据已被 console.mask 设置隐藏。'],
-  notJson: ['The data is not JSON.', '数据不是 JSON。'],
   notText: [
     'The data is not valid UTF-8; the hex view shows it exactly.',
     '数据不是有效的 UTF-8，请用十六进制视图查看原样内容。',
@@ -74,11 +73,18 @@ export const t = strings({
     (version: number) => `It is saved only if the node still has version ${version}.`,
     (version: number) => `只有节点仍是版本 ${version} 时才会保存。`,
   ],
-  noLongerJson: ['The data was JSON, and this is not.', '原来的数据是 JSON，现在的内容不是。'],
-  hasHidden: [
-    'The text has hidden characters, which this field does not show.',
-    '文本中含有不可见字符，输入框不会显示它们。',
+  badJson: [
+    (line: number, column: number) => `Invalid JSON at line ${line}, column ${column}.`,
+    (line: number, column: number) => `JSON 语法错误：第 ${line} 行，第 ${column} 列。`,
   ],
+  badBase64: ['The text is not valid base64.', '内容不是有效的 base64。'],
+  formatJson: ['Format', '格式化'],
+  keepCompact: ['Store on one line, as before', '仍按单行保存'],
+  review: ['Review changes', '查看改动'],
+  backToEditor: ['Back', '返回'],
+  saveInvalid: ['Save invalid JSON', '保存无效的 JSON'],
+  sameData: ['The data is unchanged.', '数据没有变化。'],
+  sameJson: ['Only the white space of the JSON differs.', '只有 JSON 的空白字符不同。'],
   hasMarkers: [
     'Resolve the parts between <<<<<<< and >>>>>>> before you save.',
     '保存前请先处理 <<<<<<< 和 >>>>>>> 之间的内容。',

@@ -2,7 +2,7 @@
 
 import type { Node } from '@corral/api';
 import { baseName } from '@corral/protocol';
-import { hexDump, textOf, utf8 } from '@corral/shell';
+import { textOf, utf8 } from '@corral/shell';
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { formatBytes } from '../format.ts';
@@ -10,9 +10,19 @@ import { t } from '../strings/tree.ts';
 import { Notice, Tabs, chosen } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
-import { Empty, Loaded } from '../ui/states.tsx';
+import { Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
-import { bytesOf, guessFormat, gunzip, isJson, jsonTokens, properties, unpackedMax } from './formats.ts';
+import {
+  bytesOf,
+  formatsOf,
+  guessFormat,
+  gunzip,
+  hexLines,
+  isJson,
+  jsonTokens,
+  properties,
+  unpackedMax,
+} from './formats.ts';
 import type { Format } from './formats.ts';
 
 /** Bytes of node data shown until the user asks for the rest. */
@@ -27,20 +37,21 @@ interface Content {
 
 const views: Readonly<Record<Format, (content: Content) => ComponentChildren>> = {
   text: ({ bytes }) => <Beginning bytes={bytes} show={textOf} />,
-  json: ({ text }) => (isJson(text) ? <Json text={text} /> : <Notice tone="warn">{t.notJson}</Notice>),
+  json: ({ text }) => <Json text={text} />,
   properties: ({ text }) => <Properties text={text} />,
-  hex: ({ bytes }) => <Beginning bytes={bytes} show={hexDump} isTable />,
+  hex: ({ bytes }) => <Beginning bytes={bytes} show={hexLines} isTable />,
   gzip: ({ bytes }) => <Unpacked bytes={bytes} />,
 };
 
 export function DataView({ node }: { readonly node: Node }) {
   const content = useMemo(() => {
     const bytes = bytesOf(node);
-    return { bytes, text: textOf(bytes), guess: guessFormat(node) };
+    return { bytes, text: textOf(bytes), guess: guessFormat(node), formats: formatsOf(node) };
   }, [node.data, node.encoding]);
   if (node.masked) return <Notice>{t.masked}</Notice>;
-  if (!node.data) return <Empty>{t.noData}</Empty>;
-  const options = { text: t.text, json: 'JSON', properties: 'Properties', hex: 'Hex', gzip: 'gzip' };
+  if (!node.data) return <p class="muted">{t.noData}</p>;
+  const names = { text: t.text, json: 'JSON', properties: 'Properties', hex: 'Hex', gzip: 'gzip' };
+  const options = Object.fromEntries(content.formats.map((one) => [one, names[one]])) as typeof names;
   const format = chosen('as', options, content.guess);
   return (
     <>

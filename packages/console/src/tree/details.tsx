@@ -3,6 +3,7 @@
 import type { Node } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
 import { limitsPath, noLimit, parseQuota, statsPath } from '@corral/shell';
+import type { ComponentChildren } from 'preact';
 import { api, nullOn } from '../api/client.ts';
 import { useLive, useRefresh } from '../api/events.ts';
 import { formatBytes, formatCount, formatDuration, formatTime } from '../format.ts';
@@ -11,6 +12,7 @@ import { common } from '../strings/common.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
 import { kinds as watchKinds } from '../strings/watches.ts';
+import { Ago } from '../ui/ago.tsx';
 import { Facts, PathLink, SessionLink } from '../ui/layout.tsx';
 import { useLoad, usePaged } from '../ui/load.ts';
 import { Empty, Loaded } from '../ui/states.tsx';
@@ -21,7 +23,15 @@ interface At {
 }
 
 export function StatView({ node: { stat, ttlMs } }: { readonly node: Node }) {
-  const withZxid = (text: string, name: 'czxid' | 'mzxid' | 'pzxid') => (
+  const when = (time: number) =>
+    time === 0 ? (
+      '–'
+    ) : (
+      <>
+        <Ago time={time} /> <span class="muted zxid">{formatTime(time)}</span>
+      </>
+    );
+  const withZxid = (text: ComponentChildren, name: 'czxid' | 'mzxid' | 'pzxid') => (
     <>
       {text} <code class="muted zxid">{`${name} ${stat[name]}`}</code>
     </>
@@ -33,8 +43,8 @@ export function StatView({ node: { stat, ttlMs } }: { readonly node: Node }) {
         rows={[
           [t.size, formatBytes(stat.dataLength)],
           [t.version, stat.version],
-          [t.created, withZxid(formatTime(stat.ctime), 'czxid')],
-          [t.modified, withZxid(formatTime(stat.mtime), 'mzxid')],
+          [t.created, withZxid(when(stat.ctime), 'czxid')],
+          [t.modified, withZxid(when(stat.mtime), 'mzxid')],
           [t.children, withZxid(formatCount(stat.numChildren), 'pzxid')],
           [t.childVersion, stat.cversion],
           [t.aclVersion, stat.aversion],
@@ -49,7 +59,11 @@ export function StatView({ node: { stat, ttlMs } }: { readonly node: Node }) {
 export function ChildrenView({ path }: At) {
   const list = usePaged(
     async (cursor, signal) => {
-      const { children, next, total } = await api('GET /tree', { query: { path, cursor, include: 'stat' } }, signal);
+      const { children, next, total } = await api(
+        'GET /tree',
+        { query: { path, cursor, order: 'natural', include: 'stat' } },
+        signal,
+      );
       return { items: children, next, total };
     },
     [path],
@@ -66,7 +80,7 @@ export function ChildrenView({ path }: At) {
         { title: t.kind, cell: ({ kind }) => kind && kinds[kind] },
         { title: t.size, numeric: true, cell: ({ stat }) => stat && formatBytes(stat.dataLength) },
         { title: t.children, numeric: true, cell: ({ stat }) => stat && formatCount(stat.numChildren) },
-        { title: t.modified, numeric: true, cell: ({ stat }) => stat && formatTime(stat.mtime) },
+        { title: t.modified, numeric: true, cell: ({ stat }) => stat && <Ago time={stat.mtime} /> },
       ]}
     />
   );

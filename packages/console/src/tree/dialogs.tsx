@@ -1,4 +1,4 @@
-// Creating and deleting nodes.
+// Editing, creating and deleting nodes.
 
 import type { Node } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
@@ -9,17 +9,28 @@ import { joined } from '../paths.ts';
 import { go, linkWith } from '../router.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
-import { FormDialog } from '../ui/dialog.tsx';
+import { Dialog, FormDialog } from '../ui/dialog.tsx';
 import { Field, Notice } from '../ui/layout.tsx';
 import { useLoad, useUnmountSignal } from '../ui/load.ts';
 import { visible } from '../ui/safe.tsx';
-import { Loaded } from '../ui/states.tsx';
+import { Loaded, Loading, NotLoaded } from '../ui/states.tsx';
 import { parseAclLines } from './acl.tsx';
 
 /** A dialog about a node, as the node was when the dialog opened. */
 export interface NodeDialogProps {
   readonly node: Node;
   readonly onClose: () => void;
+}
+
+/** Loads the editor's code, then opens it. */
+export function EditDialog(props: NodeDialogProps) {
+  const code = useLoad(() => import('./editor.tsx'), []);
+  if (code.value) return <code.value.Editor {...props} />;
+  return (
+    <Dialog wide title={t.editTitle(visible(props.node.path))} onClose={props.onClose}>
+      {code.error === undefined ? <Loading /> : <NotLoaded />}
+    </Dialog>
+  );
 }
 
 const modes = ['persistent', 'persistentSequential', 'container', 'ttl', 'sequentialTtl'] as const;
@@ -115,7 +126,7 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
       {!!size.value?.closed && <Notice tone="warn">{t.deleteClosed(formatCount(size.value.closed))}</Notice>}
       {!isLeaf && (
         <Field label={t.typeName}>
-          <input value={typed} spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
+          <input autofocus value={typed} spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
         </Field>
       )}
       {deleted > 0 && <Notice>{t.deleted(formatCount(deleted))}</Notice>}

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { diff3, hasMarkers, merged } from './diff.ts';
+import { diff3, hasMarkers, merged, unifiedDiff } from './diff.ts';
 
 const text = fc.array(fc.constantFrom('a', 'b', 'c', ''), { maxLength: 12 }).map((lines) => lines.join('\n'));
 const merge = (...texts: [string, string, string]) => merged(diff3(...texts));
@@ -34,6 +34,21 @@ it('joins changes of different lines, and marks those of the same line', () => {
   const conflict = merge('a\nb', 'a\ntheir', 'a\nmy');
   expect(conflict).toMatch(/^a\n<{7} yours\nmy\n={7}\ntheir\n>{7} theirs$/);
   expect([hasMarkers(conflict), hasMarkers('a\n=======')]).toEqual([true, false]);
+});
+
+it('makes a unified diff that turns the old text into the new one', () => {
+  fc.assert(
+    fc.property(text, text, text, (shared, one, other) => {
+      fc.pre(one !== other);
+      const old = (shared + one + shared).split('\n');
+      const patched = unifiedDiff(old.join('\n'), shared + other + shared).flatMap((line) => {
+        if (typeof line === 'number') return old.splice(0, line);
+        if (line.sign !== '+') expect(old.shift()).toBe(line.text);
+        return line.sign === '-' ? [] : [line.text];
+      });
+      expect(patched.join('\n')).toBe(shared + other + shared);
+    }),
+  );
 });
 
 it('treats 100,000 changed lines as one piece', () => {

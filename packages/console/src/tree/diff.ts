@@ -1,4 +1,6 @@
-// Line-based three-way diff and merge.
+// Line-based diffs: between two texts, and three-way with a merge.
+
+import { diffArrays } from 'diff';
 
 /** Corresponding lines of a three-way diff (base, theirs, mine), and who changed them. `both` is a conflict. */
 export interface Chunk {
@@ -8,29 +10,38 @@ export interface Chunk {
   readonly mine: readonly string[];
 }
 
-/** Size limit of the longest-common-subsequence table. A change that needs more is treated as one replaced block. */
-const cellsMax = 4_000_000;
+/** Texts that differ in more lines are treated as one replaced block, because the cost grows with the square. */
+const maxEditLength = 2000;
 
 /** For each line of `a`, its index in `b`; -1 for a line that `b` no longer has. */
-function matches(a: readonly string[], b: readonly string[]): number[] {
+function matches(a: string[], b: string[]): number[] {
   const found = a.map(() => -1);
-  let [start, endA, endB] = [0, a.length, b.length];
-  for (; start < endA && start < endB && a[start] === b[start]; start++) found[start] = start;
-  while (endA > start && endB > start && a[endA - 1] === b[endB - 1]) found[--endA] = --endB;
-  const width = endB - start + 1;
-  if ((endA - start + 1) * width > cellsMax) return found;
-  const lengths = new Uint16Array((endA - start + 1) * width);
-  const cell = (i: number, j: number) => (i - start) * width + j - start;
-  for (let i = endA - 1; i >= start; i--)
-    for (let j = endB - 1; j >= start; j--)
-      lengths[cell(i, j)] =
-        a[i] === b[j] ? lengths[cell(i + 1, j + 1)] + 1 : Math.max(lengths[cell(i + 1, j)], lengths[cell(i, j + 1)]);
-  for (let [i, j] = [start, start]; i < endA && j < endB;) {
-    if (a[i] === b[j]) found[i++] = j++;
-    else if (lengths[cell(i + 1, j)] >= lengths[cell(i, j + 1)]) i++;
-    else j++;
+  let [inA, inB] = [0, 0];
+  for (const { added, removed, count } of diffArrays(a, b, { maxEditLength }) ?? []) {
+    if (added) inB += count;
+    else if (removed) inA += count;
+    else for (const end = inA + count; inA < end;) found[inA++] = inB++;
   }
   return found;
+}
+
+/** A line of a unified diff, or a number of unchanged lines that are left out. */
+export type DiffLine = { readonly sign: '+' | '-' | ' '; readonly text: string } | number;
+
+const contextLines = 2;
+
+/** The changed lines with their neighbors; empty if the texts are equal. */
+export function unifiedDiff(before: string, after: string): DiffLine[] {
+  if (before === after) return [];
+  const signed = (sign: '+' | '-' | ' ', lines: readonly string[]) => lines.map((text): DiffLine => ({ sign, text }));
+  if (before === '' || after === '') return signed(before === '' ? '+' : '-', (before || after).split('\n'));
+  return diff3(before, before, after).flatMap(({ changed, base, mine }, at, chunks) => {
+    if (changed !== 'neither') return [...signed('-', base), ...signed('+', mine)];
+    const start = at === 0 ? 0 : contextLines;
+    const end = base.length - (at === chunks.length - 1 ? 0 : contextLines);
+    if (end - start < 2) return signed(' ', base);
+    return [...signed(' ', base.slice(0, start)), end - start, ...signed(' ', base.slice(end))];
+  });
 }
 
 const same = (a: readonly string[], b: readonly string[]) =>

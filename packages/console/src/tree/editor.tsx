@@ -1,38 +1,26 @@
-// The data editor. It saves by compare-and-set, and shows a three-way diff on a conflict.
+// The data editor. It shows a diff before it saves by compare-and-set. It is loaded on demand, because CodeMirror is large.
 
-import type { Encoding, Node } from '@corral/api';
-import { toBase64 } from '@corral/shell';
+import type { Node } from '@corral/api';
 import { useMemo, useState } from 'preact/hooks';
 import { api, isProblem, tagOf } from '../api/client.ts';
-import { formatCount } from '../format.ts';
 import { common } from '../strings/common.ts';
 import { t } from '../strings/tree.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { Field, Notice } from '../ui/layout.tsx';
+import { Notice } from '../ui/layout.tsx';
 import { useAction } from '../ui/load.ts';
-import { Safe, visible } from '../ui/safe.tsx';
+import type { Action } from '../ui/load.ts';
+import { visible } from '../ui/safe.tsx';
 import { Problem } from '../ui/states.tsx';
-import { Extent } from '../ui/table.tsx';
+import { CodeEditor } from './code-editor.tsx';
+import { Conflict } from './conflict.tsx';
+import { DataDiff } from './data-diff.tsx';
 import type { NodeDialogProps } from './dialogs.tsx';
-import { diff3, hasMarkers, merged } from './diff.ts';
+import { hasMarkers, merged } from './diff.ts';
 import type { Chunk } from './diff.ts';
-import { bytesOf, guessFormat, isJson } from './formats.ts';
-
-/** The data's representation in the textarea, which normalizes every line ending to \n. */
-type Form = Encoding | 'crlf';
-
-function formOf({ data, encoding }: Node): Form {
-  if (encoding === 'base64' || !data?.includes('\r')) return encoding;
-  return /\r(?!\n)|(?<!\r)\n/.test(data) ? 'base64' : 'crlf';
-}
-
-const textIn = (form: Form, node: Node): string =>
-  form === 'base64' ? toBase64(bytesOf(node)) : (node.data ?? '').replaceAll('\r\n', '\n');
-
-const bodyOf = (form: Form, text: string) =>
-  form === 'base64'
-    ? { data: text.replace(/\s/g, ''), encoding: form }
-    : { data: form === 'crlf' ? text.replaceAll('\n', '\r\n') : text };
+import { bodyOf, draftOf, formOf, isBase64 } from './draft.ts';
+import type { Form } from './draft.ts';
+import { formatJson, guessFormat, isJson } from './formats.ts';
+import { jsonErrorIn } from './json-error.ts';
 
 /** Writes the data if the node is unchanged since `base`. On a conflict, resolves to the current node instead. */
 async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promise<Node | undefined> {
@@ -50,9 +38,9 @@ async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promi
 }
 
 export function Editor({ node, onClose }: NodeDialogProps) {
-  const form = formOf(node);
+  const [form, setForm] = useState(() => formOf(node));
   const [base, setBase] = useState(node);
-  const [text, setText] = useState(() => textIn(form, node));
+  const [text, setText] = useState(() => draftOf(node));
   const [theirs, setTheirs] = useState<Node | undefined>(undefined);
   const action = useAction();
   const saveOver = (expected: Node) =>
@@ -61,7 +49,7 @@ export function Editor({ node, onClose }: NodeDialogProps) {
       if (other) setTheirs(other);
       else onClose();
     });
-  const leave = () => (text === textIn(form, base) || confirm(t.discard)) && onClose();
+  const leave = () => (text === draftOf(base) || confirm(t.discard)) && onClose();
   const merge = (chunks: readonly Chunk[]) => {
     setText(merged(chunks));
     setBase(theirs!);
@@ -72,7 +60,7 @@ export function Editor({ node, onClose }: NodeDialogProps) {
     return (
       <Dialog key="conflict" wide title={t.conflict} onClose={() => setTheirs(undefined)}>
         <Conflict
-          {...{ form, base, theirs, text }}
+          {...{ base, theirs, text }}
           onMerge={merge}
           onOverwrite={() => saveOver(theirs)}
           onKeep={onClose}
@@ -83,100 +71,71 @@ export function Editor({ node, onClose }: NodeDialogProps) {
   }
   return (
     <Dialog key="edit" wide title={t.editTitle(visible(node.path))} onClose={leave}>
-      <div class="stack">
-        <Field label={form === 'base64' ? t.dataBase64 : t.data}>
-          <textarea rows={16} spellcheck={false} value={text} onInput={(event) => setText(event.currentTarget.value)} />
-        </Field>
-        <Warning base={base} text={text} />
-        <Problem error={action.error} />
-        <div class="row end">
-          <span class="grow muted">{t.basedOn(base.stat.version)}</span>
-          <button onClick={leave}>{common.cancel}</button>
-          <button class="primary" disabled={hasMarkers(text)} aria-busy={action.busy} onClick={() => saveOver(base)}>
-            {common.save}
-          </button>
-        </div>
-      </div>
+      <Draft {...{ base, text, setText, form, setForm, action }} onSave={() => saveOver(base)} onCancel={leave} />
     </Dialog>
   );
 }
 
-function Warning({ base, text }: { readonly base: Node; readonly text: string }) {
-  const wasJson = useMemo(() => guessFormat(base) === 'json' && formOf(base) !== 'base64', [base]);
-  if (hasMarkers(text)) return <Notice tone="bad">{t.hasMarkers}</Notice>;
-  if (wasJson && !isJson(text)) return <Notice tone="warn">{t.noLongerJson}</Notice>;
-  return visible(text, true) === text ? null : <Notice tone="warn">{t.hasHidden}</Notice>;
-}
-
-interface ConflictProps {
-  readonly form: Form;
+interface DraftProps {
   readonly base: Node;
-  readonly theirs: Node;
   readonly text: string;
-  readonly error: unknown;
-  readonly onMerge: (chunks: readonly Chunk[]) => void;
-  readonly onOverwrite: () => void;
-  readonly onKeep: () => void;
+  readonly form: Form;
+  readonly action: Action;
+  readonly setText: (text: string) => void;
+  readonly setForm: (form: Form) => void;
+  readonly onSave: () => void;
+  readonly onCancel: () => void;
 }
 
-function Conflict({ form, base, theirs, text, error, onMerge, onOverwrite, onKeep }: ConflictProps) {
-  const theirForm = formOf(theirs);
-  // A line merge is meaningless if either side is base64.
-  const isMergeable = form !== 'base64' && theirForm !== 'base64';
-  const chunks = useMemo(() => diff3(textIn(form, base), textIn(theirForm, theirs), text), [base, theirs, text]);
-  const [shown, setShown] = useState(200);
+/** The two steps of an edit. The editor is only hidden during the review, so that it keeps its undo history. */
+function Draft({ base, text, form, action, setText, setForm, onSave, onCancel }: DraftProps) {
+  const [isReviewing, setReviewing] = useState(false);
+  const wasJson = useMemo(() => guessFormat(base) === 'json', [base]);
+  const wasCompact = useMemo(() => form === 'compactJson', []);
+  const expectsJson = form !== 'base64' && (wasJson || /^\s*\{\s*"/.test(text));
+  const error = useMemo(() => (expectsJson ? jsonErrorIn(text) : undefined), [text]);
+  const obstacle = hasMarkers(text)
+    ? t.hasMarkers
+    : form === 'base64' && !isBase64(bodyOf(form, text).data) && t.badBase64;
+  const label = form === 'base64' ? t.dataBase64 : t.data;
+  const isCompact = form === 'compactJson';
   return (
     <div class="stack">
-      <p>{t.conflictHint}</p>
-      <div class="scroll diff" role="group" aria-label={t.conflict} tabIndex={0}>
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">{t.base(base.stat.version)}</th>
-              <th scope="col">{t.theirs(theirs.stat.version)}</th>
-              <th scope="col">{t.mine}</th>
-            </tr>
-          </thead>
-          <tbody>
-            {chunks.slice(0, shown).map((chunk) => (
-              <ChunkRow chunk={chunk} />
-            ))}
-          </tbody>
-        </table>
+      <div class="stack" hidden={isReviewing}>
+        <div class="row">
+          <span class="grow muted">{label}</span>
+          {wasCompact && (
+            <label>
+              <input type="checkbox" checked={isCompact} onChange={() => setForm(isCompact ? 'utf8' : 'compactJson')} />{' '}
+              {t.keepCompact}
+            </label>
+          )}
+          {expectsJson && (
+            <button class="small" disabled={!isJson(text)} onClick={() => setText(formatJson(text))}>
+              {t.formatJson}
+            </button>
+          )}
+        </div>
+        <CodeEditor label={label} text={text} isJson={expectsJson || text === ''} error={error} onInput={setText} />
       </div>
-      {chunks.length > shown && <Extent count={shown} total={chunks.length} more={() => setShown(shown * 2)} />}
-      <Problem error={error} />
+      {isReviewing && <DataDiff before={base} after={bodyOf(form, text)} />}
+      {obstacle && <Notice tone="bad">{obstacle}</Notice>}
+      {!obstacle && error && <Notice tone="bad">{t.badJson(error.line, error.column)}</Notice>}
+      <Problem error={action.error} />
       <div class="row end">
-        <button onClick={onKeep}>{t.keepTheirs}</button>
-        <button onClick={onOverwrite}>{t.overwrite}</button>
-        {isMergeable && (
-          <button class="primary" onClick={() => onMerge(chunks)}>
-            {t.merge}
-          </button>
-        )}
+        <span class="grow muted">{t.basedOn(base.stat.version)}</span>
+        <button onClick={isReviewing ? () => setReviewing(false) : onCancel}>
+          {isReviewing ? t.backToEditor : common.cancel}
+        </button>
+        <button
+          class={error ? (isReviewing ? 'danger' : undefined) : 'primary'}
+          disabled={Boolean(obstacle)}
+          aria-busy={action.busy}
+          onClick={isReviewing ? onSave : () => setReviewing(true)}
+        >
+          {isReviewing ? (error ? t.saveInvalid : common.save) : t.review}
+        </button>
       </div>
     </div>
   );
-}
-
-function ChunkRow({ chunk }: { readonly chunk: Chunk }) {
-  const { changed, base } = chunk;
-  if (changed === 'neither' && base.length > 6)
-    return (
-      <tr>
-        <td colSpan={3} class="muted">
-          {t.sameLines(formatCount(base.length))}
-        </td>
-      </tr>
-    );
-  const cell = (side: 'base' | 'theirs' | 'mine') => {
-    const isChanged = side !== 'base' && (changed === side || changed === 'alike' || changed === 'both');
-    const content = <Safe text={chunk[side].join('\n')} lines max={20_000} />;
-    return (
-      <td class={isChanged ? (changed === 'both' ? 'bad' : 'good') : undefined}>
-        {isChanged ? <ins>{content}</ins> : content}
-      </td>
-    );
-  };
-  return <tr>{(['base', 'theirs', 'mine'] as const).map(cell)}</tr>;
 }

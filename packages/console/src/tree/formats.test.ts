@@ -1,22 +1,22 @@
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { guessFormat, gunzip, jsonTokens, properties, unpackedMax } from './formats.ts';
-
-const laidOut = (text: string) =>
-  jsonTokens(text)
-    .map(([word]) => word)
-    .join('');
+import { compactJson, formatJson, guessFormat, gunzip, properties, unpackedMax } from './formats.ts';
 
 it('lays out JSON as JSON.stringify does, but keeps large numbers and repeated keys', () => {
   fc.assert(
-    fc.property(fc.json(), (text) => void expect(laidOut(text)).toBe(JSON.stringify(JSON.parse(text), null, 2))),
+    fc.property(fc.json(), (text) => void expect(formatJson(text)).toBe(JSON.stringify(JSON.parse(text), null, 2))),
   );
-  expect(laidOut('{"a":12345678901234567890, "a":[ ]}')).toBe('{\n  "a": 12345678901234567890,\n  "a": []\n}');
+  expect(formatJson('{"a":12345678901234567890, "a":[ ]}')).toBe('{\n  "a": 12345678901234567890,\n  "a": []\n}');
+});
+
+it('compacts formatted JSON to the text that it was', () => {
+  fc.assert(fc.property(fc.json(), (text) => compactJson(formatJson(text)) === text));
+  expect(compactJson('{ " a " : 1.50 ,\n"b": [ ] }')).toBe('{" a ":1.50,"b":[]}');
 });
 
 it('does not let deep nesting square the size', () => {
-  expect(laidOut('['.repeat(5000) + ']'.repeat(5000)).length).toBeLessThan(500_000);
+  expect(formatJson('['.repeat(5000) + ']'.repeat(5000)).length).toBeLessThan(500_000);
 });
 
 it('guesses the format', () => {

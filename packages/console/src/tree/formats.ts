@@ -24,7 +24,23 @@ export function guessFormat({ data, encoding }: Pick<Node, 'data' | 'encoding'>)
   if (text.includes('\0')) return 'hex';
   if (/^\s*[[{]/.test(text) && isJson(text)) return 'json';
   const lines = propertyLines(text);
-  return lines.length > 1 && lines.every((line) => /^[\w.-]+ ?=/.test(line)) ? 'properties' : 'text';
+  return lines.length > 1 && lines.every((line) => /^[\w.-]+\s*=/.test(line)) ? 'properties' : 'text';
+}
+
+/** The formats that can show a node's data. */
+export function formatsOf(node: Pick<Node, 'data' | 'encoding'>): Format[] {
+  const guess = guessFormat(node);
+  return guess === 'text' || guess === 'hex' ? ['text', 'hex'] : [guess, 'text', 'hex'];
+}
+
+/** Sixteen bytes per line: the offset, the bytes in hex, and the printable ones as text. */
+export function hexLines(bytes: Uint8Array): string {
+  const hex = (value: number, digits: number) => value.toString(16).padStart(digits, '0');
+  return Array.from({ length: Math.ceil(bytes.length / 16) }, (_, line) => {
+    const row = [...bytes.subarray(16 * line, 16 * line + 16)];
+    const cells = row.map((byte) => hex(byte, 2)).join(' ');
+    return `${hex(16 * line, 6)}  ${cells.padEnd(47)}  ${String.fromCharCode(...row).replace(/[^ -~]/g, '.')}`;
+  }).join('\n');
 }
 
 /** A piece of laid-out JSON, with the class that colors it. */
@@ -47,6 +63,18 @@ export function jsonTokens(text: string): Token[] {
     return [word === '}' || word === ']' ? newLine() + word : word + newLine()];
   });
 }
+
+/** Valid JSON with one value per line. Only white space changes. */
+export const formatJson = (text: string): string =>
+  jsonTokens(text)
+    .map(([word]) => word)
+    .join('');
+
+/** Valid JSON without white space between its tokens. */
+export const compactJson = (text: string): string =>
+  jsonTokens(text)
+    .map(([word]) => word.trim())
+    .join('');
 
 const propertyLines = (text: string): string[] =>
   text

@@ -5,6 +5,7 @@ import { pathProblem } from '@corral/protocol';
 import { useState } from 'preact/hooks';
 import { api, can, nullOn } from '../api/client.ts';
 import { useLive } from '../api/events.ts';
+import { LockQueue } from '../recipes/lock-queue.tsx';
 import { link, route } from '../router.ts';
 import { titles } from '../strings/frame.ts';
 import { kinds } from '../strings/kinds.ts';
@@ -16,8 +17,7 @@ import { Empty, Loaded, Problem } from '../ui/states.tsx';
 import { AclView } from './acl.tsx';
 import { DataView } from './data-view.tsx';
 import { ChildrenView, QuotaView, StatView, WatchersView } from './details.tsx';
-import { CreateDialog, DeleteDialog } from './dialogs.tsx';
-import { Editor } from './editor.tsx';
+import { CreateDialog, DeleteDialog, EditDialog } from './dialogs.tsx';
 import { TreeView } from './tree-view.tsx';
 import './tree.css';
 
@@ -41,7 +41,7 @@ export function TreePage() {
   );
 }
 
-const dialogs = { edit: Editor, create: CreateDialog, delete: DeleteDialog };
+const dialogs = { edit: EditDialog, create: CreateDialog, delete: DeleteDialog };
 
 function NodePanel({ path }: { readonly path: string }) {
   const node = useLoad((signal) => nullOn(api('GET /node', { query: { path } }, signal), 'NoNode'), [path]);
@@ -75,6 +75,7 @@ function NodePanel({ path }: { readonly path: string }) {
           {(value) =>
             value && (
               <>
+                {value.stat.numChildren > 0 && <LockQueue path={path} />}
                 <DataView node={value} />
                 <StatView node={value} />
               </>

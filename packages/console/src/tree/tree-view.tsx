@@ -24,7 +24,7 @@ const idOf = (path: string): string => `node-${encodeURIComponent(path)}`;
 
 /** Lists children, treating a deleted node as empty. Its own row disappears when its parent is reloaded. */
 const list: List = (query) =>
-  api('GET /tree', { query }).catch((error: unknown) =>
+  api('GET /tree', { query: { ...query, order: 'natural' } }).catch((error: unknown) =>
     isProblem(error, 'NoNode') ? { children: [], offset: 0, total: 0, next: null } : Promise.reject(error),
   );
 
@@ -129,6 +129,17 @@ function ChildFilter({ nearest }: { readonly nearest: string }) {
   );
 }
 
+/** A name that does not fit is cut before its sequence number, which is what tells it from its siblings. */
+function Name({ text }: { readonly text: string }) {
+  const sequence = /\d{10}$/.exec(text)?.[0] ?? '';
+  return (
+    <>
+      <Safe text={text.slice(0, text.length - sequence.length)} max={200} />
+      {sequence}
+    </>
+  );
+}
+
 interface RowProps {
   readonly outline: Outline;
   readonly row: OutlineRow;
@@ -161,7 +172,7 @@ function Row({ outline, row: { path, child, depth, place, siblings }, selected }
         {hasChildren && <Icon name="chevron" />}
       </span>
       <span class="name mono" title={path && visible(path.slice(0, 1000))}>
-        {path === undefined ? common.loading : <Safe text={path === '/' ? path : baseName(path)} max={200} />}
+        {path === undefined ? common.loading : <Name text={path === '/' ? path : baseName(path)} />}
       </span>
       {child?.kind && child.kind !== 'persistent' && <Badge>{kinds[child.kind]}</Badge>}
       {branch?.error !== undefined && <Badge tone="bad">{t.unlisted}</Badge>}

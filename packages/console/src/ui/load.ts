@@ -10,11 +10,16 @@ export interface Load<T> {
   readonly reload: () => void;
 }
 
-const shown = new Set<() => void>();
+const shown = new Set<Load<unknown>>();
 
 /** Loads again everything that is on the screen: after a login, or when the server is back. */
 export function reloadAll(): void {
-  for (const reload of shown) reload();
+  for (const load of shown) load.reload();
+}
+
+/** Loads again everything on the screen that has failed with a matching error. */
+export function reloadFailed(matches: (error: unknown) => boolean): void {
+  for (const load of shown) if (matches(load.error)) load.reload();
 }
 
 /** Calls `get` now and whenever `inputs` change. An answer for earlier inputs is aborted and never shown. */
@@ -42,9 +47,9 @@ export function useLoad<T>(get: (signal: AbortSignal) => Promise<T>, inputs: rea
   }, inputs);
   useEffect(() => {
     load.reload();
-    shown.add(load.reload);
+    shown.add(load);
     return () => {
-      shown.delete(load.reload);
+      shown.delete(load);
       load.abort.abort();
     };
   }, [load]);

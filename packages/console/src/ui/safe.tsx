@@ -5,7 +5,7 @@ import { formatCount } from '../format.ts';
 import { common } from '../strings/common.ts';
 
 /** Characters that show nothing or change their neighbors: controls, direction overrides, zero-width ones, lone surrogates. */
-const hidden = /([\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0])/gu;
+export const hiddenCharacters = /([\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0])/gu;
 
 /** Most escaped characters that get their own DOM element. The rest are plain text, so as not to stall the page. */
 const marksMax = 1000;
@@ -19,7 +19,7 @@ const isLayout = (character: string) => character === '\n' || character === '\t'
 
 /** The text with hidden characters written as \uXXXX: for titles, labels and SVG. With `lines`, line ends and tabs stay. */
 export const visible = (text: string, lines = false): string =>
-  text.replace(hidden, (character) => (lines && isLayout(character) ? character : escape(character)));
+  text.replace(hiddenCharacters, (character) => (lines && isLayout(character) ? character : escape(character)));
 
 interface SafeProps {
   readonly text: string;
@@ -32,7 +32,7 @@ interface SafeProps {
 /** Untrusted text. Hidden characters appear as marked escapes, and right-to-left letters do not move the text around them. */
 export function Safe({ text, lines = false, max = Infinity }: SafeProps) {
   const shown = text.length > max ? text.slice(0, max) : text;
-  const parts = shown.split(hidden);
+  const parts = shown.split(hiddenCharacters);
   const mark = (part: string, index: number) =>
     index % 2 === 0 || (lines && isLayout(part)) ? part : <span class="escape">{escape(part)}</span>;
   return (

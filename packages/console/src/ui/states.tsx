@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { common } from '../strings/common.ts';
+import { t } from '../strings/frame.ts';
 import type { Load } from './load.ts';
 import { Safe } from './safe.tsx';
 
@@ -28,6 +29,15 @@ export function Problem({ error, retry }: { readonly error: unknown; readonly re
         <Safe text={error instanceof Error ? error.message : common.failed} lines max={2000} />
       </span>
       {retry && <button onClick={retry}>{common.retry}</button>}
+    </div>
+  );
+}
+
+/** The failure to load a chunk of the console's code. Browsers retry a failed import only after a reload. */
+export function NotLoaded() {
+  return (
+    <div class="notice bad" role="alert">
+      {t.notLoaded} <button onClick={() => location.reload()}>{t.reload}</button>
     </div>
   );
 }

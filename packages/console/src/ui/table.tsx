@@ -31,10 +31,14 @@ interface TableProps<T> {
   readonly keyOf?: (row: T) => string | number;
 }
 
+/** A complete list of at most this many rows needs no footer. */
+const shortListMax = 20;
+
 /** Shows how many rows of a list are displayed, with a button that loads more. */
 export function Extent({ count, total, more }: ExtentProps & { readonly count: number }) {
   const shown = formatCount(count);
   const isPart = total !== undefined && total > count;
+  if (!isPart && !more && count <= shortListMax) return null;
   return (
     <div class="extent">
       {isPart ? common.part(shown, formatCount(total)) : more ? common.partOfUnknown(shown) : common.all(shown)}

@@ -1,0 +1,46 @@
+// Texts about the health of the ensemble and its timeline.
+
+import { strings } from './table.ts';
+
+export const states = strings({
+  healthy: ['Healthy', '健康'],
+  degraded: ['Degraded', '降级'],
+  down: ['Down', '不可用'],
+  unreachable: ['Unreachable', '无法连接'],
+});
+
+export const t = strings({
+  unasked: [(count: number) => ` (${count} not checked)`, (count: number) => `（${count} 台未检查）`],
+  noQuorum: [
+    'This server sees no quorum. Its clients cannot write, and the data on this page may be stale.',
+    '本服务器联系不上多数派。它的客户端无法写入，页面上的数据可能已经过时。',
+  ],
+  notServing: [
+    'This server is not serving clients. The data on this page may be stale.',
+    '本服务器未提供服务，页面上的数据可能已经过时。',
+  ],
+  timeline: ['Timeline', '时间线'],
+  timelineHint: [
+    'Elections and member changes that this server has seen since it started.',
+    '本服务器启动以来观察到的选主和成员变化。',
+  ],
+  allEvents: ['All events', '全部事件'],
+  newLeader: [
+    (from: number, to: number) => `Leader changed from ${from} to ${to}`,
+    (from: number, to: number) => `Leader 从 ${from} 切换为 ${to}`,
+  ],
+});
+
+export const events = strings({
+  started: [() => 'This server started', () => '本服务器启动'],
+  leaderLost: [(id: number) => `Lost the leader, server ${id}`, (id: number) => `失去 Leader（服务器 ${id}）`],
+  leaderFound: [(id: number) => `Server ${id} is the leader`, (id: number) => `服务器 ${id} 担任 Leader`],
+  memberDown: [(id: number) => `Server ${id} went down`, (id: number) => `服务器 ${id} 下线`],
+  memberUp: [(id: number) => `Server ${id} came up`, (id: number) => `服务器 ${id} 上线`],
+  added: [(id: number) => `Server ${id} was added`, (id: number) => `服务器 ${id} 加入集群`],
+  removed: [(id: number) => `Server ${id} was removed`, (id: number) => `服务器 ${id} 被移出集群`],
+  changed: [
+    (id: number) => `Server ${id} has a new role or address`,
+    (id: number) => `服务器 ${id} 的角色或地址已变更`,
+  ],
+});

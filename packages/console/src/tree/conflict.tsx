@@ -1,0 +1,83 @@
+// The three-way diff that the editor shows when someone else has changed the node.
+
+import type { Node } from '@corral/api';
+import { useMemo, useState } from 'preact/hooks';
+import { formatCount } from '../format.ts';
+import { t } from '../strings/tree.ts';
+import { Safe } from '../ui/safe.tsx';
+import { Problem } from '../ui/states.tsx';
+import { Extent } from '../ui/table.tsx';
+import { diff3 } from './diff.ts';
+import type { Chunk } from './diff.ts';
+import { draftOf, formOf } from './draft.ts';
+
+interface ConflictProps {
+  readonly base: Node;
+  readonly theirs: Node;
+  readonly text: string;
+  readonly error: unknown;
+  readonly onMerge: (chunks: readonly Chunk[]) => void;
+  readonly onOverwrite: () => void;
+  readonly onKeep: () => void;
+}
+
+export function Conflict({ base, theirs, text, error, onMerge, onOverwrite, onKeep }: ConflictProps) {
+  // A line merge is meaningless if either side is base64.
+  const isMergeable = formOf(base) !== 'base64' && formOf(theirs) !== 'base64';
+  const chunks = useMemo(() => diff3(draftOf(base), draftOf(theirs), text), [base, theirs, text]);
+  const [shown, setShown] = useState(200);
+  return (
+    <div class="stack">
+      <p>{t.conflictHint}</p>
+      <div class="scroll diff" role="group" aria-label={t.conflict} tabIndex={0}>
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">{t.base(base.stat.version)}</th>
+              <th scope="col">{t.theirs(theirs.stat.version)}</th>
+              <th scope="col">{t.mine}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {chunks.slice(0, shown).map((chunk) => (
+              <ChunkRow chunk={chunk} />
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {chunks.length > shown && <Extent count={shown} total={chunks.length} more={() => setShown(shown * 2)} />}
+      <Problem error={error} />
+      <div class="row end">
+        <button onClick={onKeep}>{t.keepTheirs}</button>
+        <button onClick={onOverwrite}>{t.overwrite}</button>
+        {isMergeable && (
+          <button class="primary" onClick={() => onMerge(chunks)}>
+            {t.merge}
+          </button>
+        )}
+      </div>
+    </div>
+  );
+}
+
+function ChunkRow({ chunk }: { readonly chunk: Chunk }) {
+  const { changed, base } = chunk;
+  if (changed === 'neither' && base.length > 6)
+    return (
+      <tr>
+        <td colSpan={3} class="muted">
+          {t.sameLines(formatCount(base.length))}
+        </td>
+      </tr>
+    );
+  const cell = (side: 'base' | 'theirs' | 'mine') => {
+    const isChanged = side !== 'base' && (changed === side || changed === 'alike' || changed === 'both');
+    const content = <Safe text={chunk[side].join('\n')} lines max={20_000} />;
+    return (
+      <td class={isChanged ? (changed === 'both' ? 'bad' : 'good') : undefined}>
+        {isChanged ? <ins>{content}</ins> : content}
+      </td>
+    );
+  };
+  return <tr>{(['base', 'theirs', 'mine'] as const).map(cell)}</tr>;
+}

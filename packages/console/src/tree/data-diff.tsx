@@ -1,0 +1,48 @@
+// The difference between two values of a node, for the editor, the history and the plan of a restore.
+
+import type { Node } from '@corral/api';
+import { useMemo, useState } from 'preact/hooks';
+import { formatCount } from '../format.ts';
+import { t } from '../strings/tree.ts';
+import { Safe } from '../ui/safe.tsx';
+import { Extent } from '../ui/table.tsx';
+import { unifiedDiff } from './diff.ts';
+import { bytesOf, formatJson, guessFormat, hexLines } from './formats.ts';
+import './data-diff.css';
+
+type Data = Pick<Node, 'data' | 'encoding'>;
+
+const elements = { '+': 'ins', '-': 'del', ' ': 'div' } as const;
+
+/** Compares binary data in hex, and JSON with one value per line, so that its layout does not count. */
+export function DataDiff({ before, after }: { readonly before: Data; readonly after: Data }) {
+  const [old, now] = useMemo(() => {
+    const both = [before, after];
+    if (both.some(({ encoding }) => encoding === 'base64')) return both.map((one) => hexLines(bytesOf(one)));
+    return both.map((one) => (guessFormat(one) === 'json' ? formatJson(one.data!) : (one.data ?? '')));
+  }, [before.data, before.encoding, after.data, after.encoding]);
+  if (old === now) return <p class="muted">{old === '' || before.data === after.data ? t.sameData : t.sameJson}</p>;
+  return <TextDiff before={old} after={now} />;
+}
+
+/** A unified diff of two texts. */
+export function TextDiff({ before, after }: { readonly before: string; readonly after: string }) {
+  const lines = useMemo(() => unifiedDiff(before, after), [before, after]);
+  const [count, setCount] = useState(40);
+  return (
+    <div>
+      <div class="unified">
+        {lines.slice(0, count).map((line) => {
+          if (typeof line === 'number') return <p class="muted">{t.sameLines(formatCount(line))}</p>;
+          const Line = elements[line.sign];
+          return (
+            <Line>
+              <Safe text={line.text} lines max={20_000} />
+            </Line>
+          );
+        })}
+      </div>
+      {lines.length > count && <Extent count={count} total={lines.length} more={() => setCount(count * 8)} />}
+    </div>
+  );
+}

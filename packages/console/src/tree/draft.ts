@@ -1,0 +1,33 @@
+// Converts between a node's data and the text in the editor, so that an edit changes only what the user changed.
+
+import type { Encoding, Node } from '@corral/api';
+import { toBase64 } from '@corral/shell';
+import { bytesOf, compactJson, formatJson, guessFormat, isJson } from './formats.ts';
+
+type Data = Pick<Node, 'data' | 'encoding'>;
+
+/** How the data is stored. The editor has \n for every line ending, and shows compact JSON formatted. */
+export type Form = Encoding | 'crlf' | 'compactJson';
+
+export function formOf(node: Data): Form {
+  const { data, encoding } = node;
+  if (guessFormat(node) === 'json' && compactJson(data!) === data) return 'compactJson';
+  if (encoding === 'base64' || !data?.includes('\r')) return encoding;
+  return /\r(?!\n)|(?<!\r)\n/.test(data) ? 'base64' : 'crlf';
+}
+
+/** The text with which the editor opens. */
+export function draftOf(node: Data): string {
+  const form = formOf(node);
+  if (form === 'base64') return toBase64(bytesOf(node));
+  return form === 'compactJson' ? formatJson(node.data!) : (node.data ?? '').replaceAll('\r\n', '\n');
+}
+
+/** The data to store for the editor's text. */
+export function bodyOf(form: Form, text: string): { readonly data: string; readonly encoding: Encoding } {
+  if (form === 'base64') return { data: text.replace(/\s/g, ''), encoding: form };
+  if (form === 'compactJson' && isJson(text)) return { data: compactJson(text), encoding: 'utf8' };
+  return { data: form === 'crlf' ? text.replaceAll('\n', '\r\n') : text, encoding: 'utf8' };
+}
+
+export const isBase64 = (data: string): boolean => data.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(data);
