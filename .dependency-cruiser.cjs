@@ -34,7 +34,7 @@ const layers = {
   'protocol/src': 'base checksums jute paths names sasl client quorum admin',
   'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
   'core/src/pipeline': 'keeper-format connection context requests writes keeper clients',
-  'server/src': `checksums text.ts admin-client util logging config cluster security storage data-tools net threads host
+  'server/src': `checksums text.ts admin-client util logging config cluster security storage data-tools history net threads host
     metrics tracing sessions status four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',
   'server/src/http/api': 'common web session context tree operations events handlers',

@@ -9,6 +9,7 @@ import { eventRoutes } from './routes/events.ts';
 import { historyRoutes } from './routes/history.ts';
 import { loginRoutes } from './routes/login.ts';
 import { metaRoutes } from './routes/meta.ts';
+import { pastRoutes } from './routes/past.ts';
 import { sessionRoutes } from './routes/sessions.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { treeRoutes } from './routes/tree.ts';
@@ -19,6 +20,7 @@ export const routes = {
   ...treeRoutes,
   ...ensembleRoutes,
   ...historyRoutes,
+  ...pastRoutes,
   ...clientRoutes,
   ...eventRoutes,
   ...metaRoutes,

@@ -8,6 +8,7 @@ import { eventHandlers } from './events.ts';
 import { historyHandlers } from './history.ts';
 import { loginHandlers } from './login.ts';
 import { metaHandlers } from './meta.ts';
+import { pastHandlers } from './past.ts';
 import { sessionHandlers } from './sessions.ts';
 import { settingHandlers } from './settings.ts';
 import { treeHandlers } from './tree.ts';
@@ -20,6 +21,7 @@ export const handlersOf = (callers: Callers): Handlers => ({
   ...treeHandlers(),
   ...ensembleHandlers(),
   ...historyHandlers(),
+  ...pastHandlers(),
   ...clientHandlers(callers),
   ...eventHandlers(),
   ...metaHandlers(),

@@ -1,0 +1,126 @@
+// The pages of `GET /history` and `GET /history/deleted`.
+
+import type { RouteOutput, RouteRequest } from '@corral/api';
+import { formatSessionId, formatZxid } from '@corral/protocol';
+import type { Archive } from '../../../history/archive.ts';
+import { findDeletions } from '../../../history/deletions.ts';
+import type { NodeState, Revision, TxnInfo } from '../../../history/nodes.ts';
+import type { PastTree } from '../../../history/past-tree.ts';
+import { replay, startsBackward, zxidAt, zxidSince } from '../../../history/replay.ts';
+import type { Gap } from '../../../history/replay.ts';
+import { subtreeScope } from '../../../history/scope.ts';
+import { cursorOf, partsOfCursor } from '../common/values.ts';
+import type { Call } from '../context/call.ts';
+import { PastAccess } from './past-access.ts';
+import { momentIn } from './replays.ts';
+
+const dataBytesMax = 64 << 10;
+/** A page ends once its paths, values and ACLs take this many bytes. */
+const pageBytes = 2 << 20;
+/** After this time, a search that has found something does not go on to older snapshots. */
+const searchMs = 2000;
+const wholeTxn = Number.MAX_SAFE_INTEGER;
+
+/** `index` is the position among the visible revisions of the transaction. */
+type Numbered = Revision & { readonly index: number; readonly bytes: number };
+
+const bytesOf = (node: NodeState | undefined): number =>
+  node?.acl.reduce((sum, { id }) => sum + 32 + (id.id?.length ?? 0), node.data?.length ?? 0) ?? 0;
+
+/** Keeps the newest revisions that fit on a page. */
+class Page {
+  readonly #limit: number;
+  #bytes = 0;
+  /** Oldest first. */
+  readonly revisions: Numbered[] = [];
+  hasOverflowed = false;
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  add(revision: Numbered): void {
+    const { revisions } = this;
+    revisions.push(revision);
+    this.#bytes += revision.bytes;
+    while (revisions.length > (this.#bytes > pageBytes ? 1 : this.#limit)) {
+      this.#bytes -= revisions.shift()!.bytes;
+      this.hasOverflowed = true;
+    }
+  }
+}
+
+export async function revisionsPage(
+  archive: Archive,
+  { path, recursive, since, cursor, limit }: RouteRequest<'GET /history'>['query'],
+  call: Call,
+): Promise<RouteOutput<'GET /history'>> {
+  const [access, scope] = [new PastAccess(call), subtreeScope(path, recursive ? Infinity : 0)];
+  const [newest, indexEnd] = cursor === undefined ? [archive.lastZxid, wholeTxn] : partsOfCursor(cursor, [0, 0]);
+  const oldest = await sinceIn(archive, since);
+  const deadline = performance.now() + searchMs;
+  const gaps: Gap[] = [];
+  let [page, upTo] = [new Page(limit), await zxidAt(archive, { zxid: newest })];
+  let [zxid, index] = [0, 0];
+  const changed = (revision: Revision, past: PastTree): void => {
+    [zxid, index] = [revision.txn.zxid, revision.txn.zxid === zxid ? index + 1 : 0];
+    if (zxid === newest && index >= indexEnd) return;
+    const [before, after] = [revision.before, revision.after].map((node) =>
+      node && access.mayRead(revision.path, past, node.acl) ? node : undefined,
+    );
+    page.add({ ...revision, before, after, index, bytes: revision.path.length + bytesOf(before) + bytesOf(after) });
+  };
+  let next: string | null = null;
+  for (const after of startsBackward(archive, { after: oldest, upTo })) {
+    const newer = page.revisions;
+    page = new Page(limit);
+    gaps.unshift(...(await replay(archive, scope, { after, upTo }, { shows: access.seesName, changed })));
+    for (const revision of newer) page.add(revision);
+    upTo = after ?? 0;
+    const last = page.revisions.at(0);
+    if (last && page.hasOverflowed) next = cursorOf([last.txn.zxid, last.index]);
+    else if (last && after !== oldest && performance.now() > deadline) next = cursorOf([upTo, wholeTxn]);
+    if (next !== null) break;
+  }
+  const revisions = page.revisions.reverse().map(async ({ txn, op, path: at, before, after }) => ({
+    ...(await authorJson(txn, call)),
+    previous: formatZxid(txn.previous),
+    cause: txn.cause,
+    op,
+    path: at,
+    before: access.valueJson(at, before, dataBytesMax),
+    after: access.valueJson(at, after, dataBytesMax),
+  }));
+  return { revisions: await Promise.all(revisions), next, gaps: gaps.map(gapJson) };
+}
+
+export async function deletionsPage(
+  archive: Archive,
+  { since, ...query }: RouteRequest<'GET /history/deleted'>['query'],
+  call: Call,
+): Promise<RouteOutput<'GET /history/deleted'>> {
+  const deadline = performance.now() + searchMs;
+  const { deletions, truncated, gaps } = await findDeletions(archive, {
+    ...query,
+    after: await sinceIn(archive, since),
+    shows: new PastAccess(call).seesName,
+    isLate: () => performance.now() > deadline,
+  });
+  const listed = deletions.map(async ({ txn, previous, path, nodes }) => ({
+    ...(await authorJson(txn, call)),
+    previous: formatZxid(previous),
+    path,
+    nodes,
+  }));
+  return { deletions: await Promise.all(listed), truncated, gaps: gaps.map(gapJson) };
+}
+
+const sinceIn = (archive: Archive, since: string | undefined): Promise<number | undefined> =>
+  zxidSince(archive, since === undefined ? undefined : momentIn(archive, since));
+
+async function authorJson({ zxid, time, session }: TxnInfo, { facts }: Call) {
+  const client = (await facts.labels.labelAt(session, zxid)) ?? null;
+  return { zxid: formatZxid(zxid), time, session: formatSessionId(session), client };
+}
+
+const gapJson = ({ after, upTo, reason }: Gap) => ({ after: formatZxid(after), upTo: formatZxid(upTo), reason });

@@ -1,0 +1,92 @@
+import { connect } from '@corral/client';
+import { accessPath } from '@corral/core';
+import { describe, expect, it } from 'vitest';
+import { apiServer } from './http.ts';
+import { asSuper, closedAcl, createAll, multi, superDigest } from './operations.ts';
+
+const writable = { 'console.mode': 'write' };
+const everything = { query: { path: '/', recursive: true } };
+
+describe('the history routes', () => {
+  it('find a recursive delete and its client, and restore it in several transactions', async () => {
+    await using server = await apiServer(writable);
+    await using zk = await connect(`127.0.0.1:${server.port}`, { name: 'cleaner' });
+    const paths = ['/a', '/a/b', ...Array.from({ length: 1200 }, (_, at) => `/a/b/${at}`)];
+    await createAll(await server.wire(), paths, 'kept');
+    await Promise.all(paths.toReversed().map((path) => zk.delete(path)));
+    const deleted = async () => (await server.http.call('GET /history/deleted', { query: { path: '/' } })).deletions;
+    const deletions = await deleted();
+    expect(deletions).toMatchObject([{ path: '/a', nodes: 1202, client: { name: 'cleaner' } }]);
+    const query = { path: '/a/b', at: deletions[0].previous };
+    const plan = await server.http.call('GET /history/restore', { query });
+    expect(plan).toMatchObject({ totals: { create: 1202 }, transactions: 2 });
+    await server.http.call('POST /history/restore', { body: { ...query, plan: plan.id } });
+    expect((await zk.children('/a/b')).children).toHaveLength(1200);
+    expect(await deleted()).toEqual([]);
+    const { revisions } = await server.http.call('GET /history', { query: { path: '/a/b/7', since: '1h' } });
+    expect(revisions[0]).toMatchObject({ op: 'create', cause: 'restore', before: null, after: { data: 'kept' } });
+  });
+
+  it('restore one version with its ACL, but not with an outdated plan', async () => {
+    await using server = await apiServer(writable);
+    await using zk = await connect(`127.0.0.1:${server.port}`);
+    const { http } = server;
+    const { czxid } = (await zk.create('/a', 'one')).stat;
+    await zk.multi().set('/a', 'two').create('/a/child').commit();
+    await zk.setAcl('/a', [{ scheme: 'ip', id: '127.0.0.1', perms: 31 }]);
+    const query = { path: '/a', at: `0x${czxid.toString(16)}`, recursive: false };
+    const planned = async () => ({ body: { ...query, plan: (await http.call('GET /history/restore', { query })).id } });
+    const outdated = await planned();
+    await zk.set('/a', 'three');
+    expect((await http.problem('POST /history/restore', outdated)).code).toBe('Conflict');
+    expect(await http.call('POST /history/restore', await planned())).toEqual({ steps: 2, transactions: 2 });
+    expect(await http.call('GET /node', { query: { path: '/a' } })).toMatchObject({
+      data: 'one',
+      stat: { numChildren: 1 },
+    });
+    await zk.setAcl('/a', 'readOnly');
+    expect((await http.problem('GET /history/restore', { query })).code).toBe('NoAuth');
+  });
+
+  it('hide what the ACLs of that time, the present ACLs or console.mask hide', async () => {
+    await using server = await apiServer({ ...superDigest, 'console.mask': '/masked' });
+    const client = await server.wire();
+    const createOnly = [...closedAcl, { perms: 12, id: { scheme: 'world', id: 'anyone' } }];
+    await client.call('create', { path: '/shut', data: Buffer.from('secret-1'), acl: createOnly, flags: 0 });
+    await createAll(client, ['/shut/secret-2', '/later'], 'secret-3');
+    await client.create('/masked', 'secret-4');
+    await client.call('setACL', { path: '/later', acl: closedAcl, version: -1 });
+    await multi(client, [['delete', '/shut/secret-2'], ['delete', '/shut'], ['create', '/shut']]); // prettier-ignore
+    const seen = [
+      await server.http.call('GET /history', everything),
+      await server.http.call('GET /history/deleted', { query: { path: '/' } }),
+      await server.http.problem('GET /history/restore', { query: { path: '/shut', at: '0x3' } }),
+    ];
+    expect(JSON.stringify(seen)).not.toContain('secret');
+    const all = JSON.stringify(await asSuper(server.http).call('GET /history', everything));
+    expect([...new Set(all.match(/secret-\d/g))].sort()).toEqual(['secret-1', 'secret-2', 'secret-3']);
+  });
+
+  it('hide what access rules hid, even after they are deleted', async () => {
+    await using server = await apiServer(superDigest);
+    await using zk = await connect(`zk://super:x@127.0.0.1:${server.port}`);
+    const roles = { secret: { members: ['world'], rules: { '/': 'r', '/shut': '' } } };
+    await zk.create(accessPath, JSON.stringify({ enabled: true, roles }));
+    await zk.multi().create('/shut', 'secret').create('/open', 'public').commit();
+    expect((await server.http.problem('GET /history', everything)).code).toBe('Forbidden');
+    await zk.delete('/shut');
+    await zk.delete(accessPath);
+    const seen = JSON.stringify(await server.http.call('GET /history', everything));
+    expect([seen.includes('public'), seen.includes('secret')]).toEqual([true, false]);
+  });
+
+  it('reject bad moments, and writes of a caller who may only read', async () => {
+    await using server = await apiServer({ 'console.mode': 'read' });
+    const problems = ['soon', '0x99', '1d'].map((at) =>
+      server.http.problem('GET /history/restore', { query: { path: '/', at } }),
+    );
+    expect((await Promise.all(problems)).map(({ code }) => code)).toEqual(['BadRequest', 'NotFound', 'NotFound']);
+    const body = { path: '/', at: '0x0', plan: '' };
+    expect((await server.http.problem('POST /history/restore', { body })).code).toBe('Forbidden');
+  });
+});
