@@ -89,6 +89,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   extendedTypesEnabled: '允许创建 TTL 节点。',
   emulate353TTLNodes: '按 3.5.3 版本的格式读取 TTL 节点。',
   enforceQuota: '拒绝超出硬配额的写入。',
+  'keeper.extensions': '启用 ClickHouse Keeper 的客户端协议扩展；扩展写操作要求 leader 也启用。',
   'znode.container.checkIntervalMs': '检查空容器节点和过期 TTL 节点的间隔，最小 20 毫秒。',
   'znode.container.maxPerMinute': '每分钟最多删除的容器节点和 TTL 节点数。',
   'znode.container.maxNeverUsedIntervalMs': '从未有过子节点的容器节点在此时间后删除；0 表示不删除。',

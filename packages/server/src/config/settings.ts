@@ -257,6 +257,12 @@ const nodes = {
   extendedTypesEnabled: property('extendedTypesEnabled', boolean, false, 'Enable TTL nodes.'),
   emulate353TtlNodes: property('emulate353TTLNodes', boolean, false, 'Read TTL nodes as release 3.5.3 wrote them.'),
   enforceQuota: property('enforceQuota', boolean, false, 'Refuse writes beyond a hard quota.'),
+  keeperExtensions: property(
+    'keeper.extensions',
+    boolean,
+    false,
+    "Serve ClickHouse Keeper's extensions of the client protocol. Writes need it on the leader too. Not in Apache.",
+  ),
   containerCheckIntervalMs: plain(
     'znode.container.checkIntervalMs',
     integer({ min: 1, ...ms }),

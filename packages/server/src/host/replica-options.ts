@@ -62,6 +62,7 @@ export function replicaOptions(
     extendedTypes: config.extendedTypesEnabled,
     emulate353: config.emulate353TtlNodes,
     enforceQuota: config.enforceQuota,
+    keeperExtensions: config.keeperExtensions,
     skipAcl: config.skipAcl,
     reconfigEnabled: config.reconfigEnabled,
     digestSchemeEnabled: config.digestAuthEnabled,

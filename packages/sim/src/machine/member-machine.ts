@@ -4,7 +4,7 @@ import { Member, RestoredState } from '@corral/core';
 import type { EnsembleOptions, ReplicaOptions, SnapshotSource } from '@corral/core';
 import { encodeText, openAcl, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { dialectOf } from '../apache/dialects.ts';
+import { dialectOf, hasKeeperExtensions } from '../apache/dialects.ts';
 import { apacheRoles } from '../apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
@@ -171,6 +171,7 @@ function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Kno
     enforceQuota: hasQuota(knobs),
     localSessionsEnabled: knobs.localSessions > 0,
     localSessionsUpgradingEnabled: upgradesSessions(knobs),
+    keeperExtensions: hasKeeperExtensions(knobs, sid),
     skipAcl: false,
     reconfigEnabled: false,
     digestSchemeEnabled: true,

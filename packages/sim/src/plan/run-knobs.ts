@@ -69,7 +69,7 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
   const reconfigs = random.chance(20) ? random.between(1, 4) : 0;
   const mixed = drawMixed(random.stream('apache'), voters);
   const spare = 7 - voters;
-  return {
+  const knobs: RunKnobs = {
     ...drawLimits(random),
     ...drawFeatures(random.stream('features')),
     voters,
@@ -94,6 +94,8 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
     ...mixed,
     ...drawDrill(random.stream('drill'), mixed.apache > 0, tier === 'small'),
   };
+  const keeper = random.stream('keeper');
+  return { ...knobs, keeper: knobs.visitors > 0 && keeper.chance(20) ? keeper.pick([1, 1, 1, 2]) : 0 };
 }
 
 function drawEvents(random: Random, tier: Tier): number {
