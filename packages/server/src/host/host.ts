@@ -70,7 +70,7 @@ const digestEvery = 128;
 export const moment = (): Moment => ({ now: performance.now(), wall: Date.now() });
 
 /** Timers run through setImmediate, after the I/O poll, so pending heartbeats are read before a session can expire. */
-const systemTime: Time = {
+const systemTime: Omit<Time, 'soon'> = {
   moment,
   at(now, task) {
     let immediate: NodeJS.Immediate | undefined;
@@ -80,7 +80,6 @@ const systemTime: Time = {
       clearImmediate(immediate);
     };
   },
-  soon: (task) => void setImmediate(task),
 };
 
 export class EngineHost {
@@ -99,6 +98,9 @@ export class EngineHost {
   /** The HMAC key for the session passwords of a standalone server. */
   readonly #key: string | undefined;
   #isReplacing = false;
+  #isReadingPeer = false;
+  /** The turn that the core requested while it handled the current read from a peer. */
+  #turn: (() => void) | undefined;
   #idle: (() => void) | undefined;
   /** Zxid and tree digest at intervals, oldest first. */
   readonly digests: { zxid: number; digest: bigint }[] = [];
@@ -117,7 +119,7 @@ export class EngineHost {
     this.disk = new Disk(parts.storage, parts.dirs, parts.compression);
     this.#shell = new Shell({
       disk: this.disk,
-      time: systemTime,
+      time: { ...systemTime, soon: (task) => this.#soon(task) },
       net: ports?.network ?? { dial: cannotDial },
       keepConfig: (which, config) => member?.dynamicConfig?.write(which, config),
       options,
@@ -168,9 +170,20 @@ export class EngineHost {
   step(input: InputBody): void {
     // Nothing may be proposed while the tree is being replaced.
     if (this.#isReplacing && input.kind === 'tick') return;
+    this.#isReadingPeer = input.kind === 'peerReceived';
     this.#feed(stamped(input, moment()));
+    this.#isReadingPeer = false;
+    const turn = this.#turn;
+    this.#turn = undefined;
+    turn?.();
     if (input.kind === 'appended') this.#rememberDigest();
     this.#checkIdle();
+  }
+
+  /** A peer batches its packets itself, so waiting for the end of the event loop turn would only add latency. */
+  #soon(task: () => void): void {
+    if (this.#isReadingPeer && this.#turn === undefined) this.#turn = task;
+    else setImmediate(task);
   }
 
   opened(link: ClientLink, { address, identities, isSecure, name }: ClientOrigin): void {

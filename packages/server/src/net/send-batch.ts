@@ -26,7 +26,8 @@ export function sendLater(sender: BatchedSender, out: JuteWriter): void {
   out.clear();
   senders[count] = sender;
   ends[count++] = held.length;
-  if (count === sendersMax) return sendBatch();
+  // The first reply of a turn is often the only one, and then must not wait.
+  if (count === sendersMax || !isScheduled) sendBatch();
   if (!isScheduled) setImmediate(endOfTurn);
   isScheduled = true;
 }

@@ -187,16 +187,15 @@ export class Broadcast implements Ordering {
 
   /** The highest zxid that a quorum has acknowledged. */
   #highest(isQuorum: (has: (sid: number) => boolean) => boolean): Zxid {
-    const { committed } = this.#known.history;
-    const marks = [this.#ownAcked];
-    for (const learner of this.#learners.values()) if (learner.acked > committed) marks.push(learner.acked);
-    marks.sort((a, b) => b - a);
-    for (const mark of marks) {
+    let highest = this.#known.history.committed;
+    const consider = (mark: Zxid): void => {
       // The start of the epoch is not a proposal.
-      if (mark <= committed || mark <= this.epochStart) break;
-      if (isQuorum((sid) => this.#ackedBy(sid) >= mark)) return mark;
-    }
-    return committed;
+      if (mark <= highest || mark <= this.epochStart) return;
+      if (isQuorum((sid) => this.#ackedBy(sid) >= mark)) highest = mark;
+    };
+    consider(this.#ownAcked);
+    for (const learner of this.#learners.values()) consider(learner.acked);
+    return highest;
   }
 
   #ackedBy(sid: number): number {
