@@ -16,6 +16,7 @@ export type {
   SlowStream,
   StatusEvent,
 } from './connection/lifecycle.ts';
+export type { ReadOptions } from './operations/consistency.ts';
 export type { WatchOption } from './operations/reads.ts';
 export type { CallOptions, ConnectionStats } from './connection/connection.ts';
 export type { ClientState } from './session/session-events.ts';

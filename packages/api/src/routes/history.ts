@@ -127,6 +127,16 @@ export const historyRoutes = {
         keep: count,
         intervalHours: z.number().describe('The autopurge interval; 0 if the server never purges'),
       }),
+      history: z
+        .object({
+          zxid: zxid.describe('The oldest snapshot that the log continues'),
+          since: time,
+          bytes: count,
+          retainMs: count.describe('The period that a purge retains; 0 if only the autopurge settings apply'),
+          bytesMax: count.describe('The size above which a purge retains a shorter period'),
+        })
+        .nullable()
+        .describe('How far back the history reaches; null if there is no snapshot'),
       slowFsyncs: count.describe('The number of fsyncs above `fsync.warningthresholdms`'),
       backupRefusal: z.string().nullable().describe('Why this caller may not download a backup; null if allowed'),
       files: z.array(file),

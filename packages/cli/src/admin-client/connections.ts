@@ -15,6 +15,8 @@ export interface Connection {
   readonly queued: number;
   readonly lastOp: string | null;
   readonly maxLatencyMs: number | null;
+  /** The name that the client gave itself. */
+  readonly name: string | null;
 }
 
 export function connectionsOf({ server, text, json }: WordAnswer): Connection[] {
@@ -30,6 +32,7 @@ export function connectionsOf({ server, text, json }: WordAnswer): Connection[] 
       queued: Number(one.outstanding_requests) || 0,
       lastOp: textOf(one.last_operation),
       maxLatencyMs: one.max_latency === undefined ? null : Number(one.max_latency) || 0,
+      name: textOf(one.client_name),
     }));
   }
   return [...text!.matchAll(/^ *\/(\S+?)\[\d+\]\((.*)\)$/gm)].map(([, client, fields]) => {
@@ -45,6 +48,7 @@ export function connectionsOf({ server, text, json }: WordAnswer): Connection[] 
       queued: number('queued'),
       lastOp: value.get('lop') ?? null,
       maxLatencyMs: value.has('maxlat') ? number('maxlat') : null,
+      name: null,
     };
   });
 }

@@ -35,9 +35,12 @@ import { openWatchStream } from '../watches/watch-stream.ts';
 import type { WatchStream, WatchStreamOptions } from '../watches/watch-stream.ts';
 import type { PersistentKind, WatchEvent, WatchListener } from '../calls/watch-registry.ts';
 import type { RemoveKind, WatchManager } from '../watches/watch-manager.ts';
+import { submitRead } from '../operations/consistency.ts';
+import type { ReadOptions } from '../operations/consistency.ts';
 
 /** The state that a client shares with the clients derived from it by `scope`. */
 export interface Shared {
+  readonly name?: string | undefined;
   readonly connection: Connection;
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
@@ -103,6 +106,11 @@ export class Client implements AsyncDisposable {
   /** Time on `clock`, in milliseconds, until which the session cannot have expired. */
   get sessionDeadline(): number {
     return this.#connection.machine.deadline;
+  }
+
+  /** The option `name` of this client. */
+  get name(): string | undefined {
+    return this.#shared.name;
   }
 
   /** The clock that `sessionDeadline` refers to. */
@@ -229,16 +237,16 @@ export class Client implements AsyncDisposable {
    * Reads the data of a node.
    * @throws NoNodeError when the node does not exist
    */
-  get(path: string, options?: CallOptions & WatchOption): Promise<Data>;
+  get(path: string, options?: ReadOptions & WatchOption): Promise<Data>;
   /**
    * Reads the data of a node and decodes it.
    * @throws NoNodeError when the node does not exist
    * @throws InvalidDataError when the codec rejects the data
    */
-  get<T>(path: string, options: CallOptions & WatchOption & { readonly codec: Codec<T> }): Promise<Data<T>>;
+  get<T>(path: string, options: ReadOptions & WatchOption & { readonly codec: Codec<T> }): Promise<Data<T>>;
   async get(
     path: string,
-    options: CallOptions & WatchOption & { codec?: Codec<unknown> } = {},
+    options: ReadOptions & WatchOption & { codec?: Codec<unknown> } = {},
   ): Promise<Data<unknown>> {
     const limited = this.#limited('get', options);
     if (options.codec === undefined) return await reads.getData(this.#view, path, limited);
@@ -249,13 +257,13 @@ export class Client implements AsyncDisposable {
    * Reads the data of a node as UTF-8. A node without data reads as `''`.
    * @throws NoNodeError when the node does not exist
    */
-  async getText(path: string, options: CallOptions & WatchOption = {}): Promise<string> {
+  async getText(path: string, options: ReadOptions & WatchOption = {}): Promise<string> {
     checkMethod('getText', options);
     return (await this.get<string>(path, amended(options, { codec: text }))).data;
   }
 
   /** Returns the Stat of a node, or null when it does not exist. A watch on a missing node fires when it is created. */
-  async exists(path: string, options: CallOptions & WatchOption = {}): Promise<Stat | null> {
+  async exists(path: string, options: ReadOptions & WatchOption = {}): Promise<Stat | null> {
     return await reads.exists(this.#view, path, this.#limited('exists', options));
   }
 
@@ -263,7 +271,7 @@ export class Client implements AsyncDisposable {
    * Lists the names of a node's children, in no particular order.
    * @throws NoNodeError when the node does not exist
    */
-  async children(path: string, options: CallOptions & WatchOption = {}): Promise<Children> {
+  async children(path: string, options: ReadOptions & WatchOption = {}): Promise<Children> {
     return await reads.getChildren(this.#view, path, this.#limited('children', options));
   }
 
@@ -271,7 +279,7 @@ export class Client implements AsyncDisposable {
    * Reads the access control list of a node. Without the permission ADMIN, hashes in it are masked.
    * @throws NoNodeError when the node does not exist
    */
-  async getAcl(path: string, options: CallOptions = {}): Promise<AclResult> {
+  async getAcl(path: string, options: ReadOptions = {}): Promise<AclResult> {
     return await reads.getAcl(this.#view, path, this.#limited('getAcl', options));
   }
 
@@ -284,12 +292,12 @@ export class Client implements AsyncDisposable {
    * Lists the ephemeral nodes of this session.
    * @param prefix compared as text: `/a` also matches `/ab`
    */
-  async ephemerals(prefix = '/', options: CallOptions = {}): Promise<string[]> {
+  async ephemerals(prefix = '/', options: ReadOptions = {}): Promise<string[]> {
     return await reads.ephemerals(this.#view, prefix, this.#limited('ephemerals', options));
   }
 
   /** Counts all nodes below a node. */
-  async countDescendants(path: string, options: CallOptions = {}): Promise<number> {
+  async countDescendants(path: string, options: ReadOptions = {}): Promise<number> {
     return await reads.countDescendants(this.#view, path, this.#limited('countDescendants', options));
   }
 
@@ -408,7 +416,7 @@ export class Client implements AsyncDisposable {
    */
   multiRead(): MultiRead {
     return new MultiRead(this.#view.root, (call, options) =>
-      this.#connection.submit(call, this.#limited('commit', options)),
+      submitRead(this.#view, call, this.#limited('commit', options)),
     );
   }
 
@@ -471,7 +479,7 @@ export class Client implements AsyncDisposable {
   // Operations on the ensemble
 
   /** Reads the configuration of the ensemble. */
-  async getConfig(options: CallOptions & WatchOption = {}): Promise<EnsembleConfiguration> {
+  async getConfig(options: ReadOptions & WatchOption = {}): Promise<EnsembleConfiguration> {
     return await getConfig(this.#view, this.#limited('getConfig', options));
   }
 

@@ -173,7 +173,7 @@ export function startClient(
   const watchManager = new WatchManager(connection);
   const { callTimeout = defaultCallTimeoutMs, idempotent } = options;
   return new Client(
-    { connection, clock, lifecycle, watchManager, background },
+    { connection, clock, lifecycle, watchManager, background, name: options.name },
     new Root(parsed.chroot).below(options.chroot ?? '/'),
     { callTimeout, idempotent },
   );

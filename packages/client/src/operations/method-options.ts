@@ -10,6 +10,7 @@ const call: Checks = {
   timeout: kinds.limit,
   pin: kinds.either(kinds.just(false), kinds.bigint),
 };
+const read: Checks = { ...call, consistency: kinds.oneOf('sequential', 'linearizable') };
 const watch: Checks = { watch: kinds.callback };
 const versioned: Checks = { version: kinds.version };
 const repeated: Checks = { idempotent: kinds.boolean };
@@ -22,14 +23,14 @@ const known = {
   rtt: call,
   close: { ...call, drain: kinds.boolean },
   scope: { callTimeout: kinds.limit, idempotent: kinds.boolean },
-  get: { ...call, ...watch, codec: kinds.decoder },
-  getText: { ...call, ...watch },
-  exists: { ...call, ...watch },
-  children: { ...call, ...watch },
-  getAcl: call,
+  get: { ...read, ...watch, codec: kinds.decoder },
+  getText: { ...read, ...watch },
+  exists: { ...read, ...watch },
+  children: { ...read, ...watch },
+  getAcl: read,
   sync: call,
-  ephemerals: call,
-  countDescendants: call,
+  ephemerals: read,
+  countDescendants: read,
   whoAmI: call,
   create: { ...call, ...made, ...parents, protected: kinds.boolean },
   set: { ...call, ...versioned, ...repeated },
@@ -46,7 +47,7 @@ const known = {
     ...call,
     kind: kinds.oneOf('data', 'children', 'any', 'persistent', 'persistentRecursive'),
   },
-  getConfig: { ...call, ...watch },
+  getConfig: { ...read, ...watch },
   reconfig: call,
   commit: call,
   'multi.create': made,

@@ -14,6 +14,7 @@ import { checkMethod } from './method-options.ts';
 import { createRequest, setRequest, deriveCreated, toCreated, versionRequest } from './requests.ts';
 import type { CreateOptions, VersionOptions } from './requests.ts';
 import { submitFallback, isUnsupported } from './unsupported-op.ts';
+import type { ReadOptions } from './consistency.ts';
 
 interface Part {
   readonly op: OpName;
@@ -185,7 +186,7 @@ export class MultiRead<Results extends unknown[] = []> {
   }
 
   /** Sends the request. A read that fails does not affect the others. */
-  commit(options: CallOptions = {}): Promise<Results> {
+  commit(options: ReadOptions = {}): Promise<Results> {
     const parts = [...this.#parts];
     const spec: CallSpec<Results> = {
       op: 'multiRead',

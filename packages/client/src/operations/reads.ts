@@ -10,15 +10,17 @@ import type { AclResult, Children, Data, Identity, Stat } from '../data/results.
 import { onAbort } from '../lib/abort.ts';
 import { InvalidDataError, makeError, ZkError } from '../lib/errors.ts';
 import type { View } from './view.ts';
+import { submitRead } from './consistency.ts';
+import type { ReadOptions } from './consistency.ts';
 
 /** Sets a watch together with a read. */
 export interface WatchOption {
   /** Called once, for the first change after this read. Aborting `signal` removes the watch. */
   readonly watch?: WatchListener | undefined;
 }
-type ReadOptions = CallOptions & WatchOption;
+type WatchedOptions = ReadOptions & WatchOption;
 
-export function getData(view: View, path: string, options: ReadOptions): Promise<Data> {
+export function getData(view: View, path: string, options: WatchedOptions): Promise<Data> {
   const watcher = watcherOf(view, path, 'data', options);
   const request = { path: view.root.full(path), watch: watcher !== null };
   const call = makeCall('getData', { request, path, watcher, map: ({ data, stat }) => toData(data, stat) });
@@ -26,7 +28,12 @@ export function getData(view: View, path: string, options: ReadOptions): Promise
 }
 
 /** Reads data and decodes it. */
-export async function getValue<T>(view: View, path: string, codec: Codec<T>, options: ReadOptions): Promise<Data<T>> {
+export async function getValue<T>(
+  view: View,
+  path: string,
+  codec: Codec<T>,
+  options: WatchedOptions,
+): Promise<Data<T>> {
   const found = await getData(view, path, options);
   return { ...found, data: await decodeData(codec, found.data, path) };
 }
@@ -45,12 +52,12 @@ export async function decodeData<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8
   }
 }
 
-export async function exists(view: View, path: string, options: ReadOptions): Promise<Stat | null> {
+export async function exists(view: View, path: string, options: WatchedOptions): Promise<Stat | null> {
   const watcher = watcherOf(view, path, 'exists', options);
   const request = { path: view.root.full(path), watch: watcher !== null };
   const call = makeCall('exists', { request, path, watcher, map: ({ stat }) => toStat(stat) });
   try {
-    return await view.connection.submit(call, options);
+    return await submitRead(view, call, options);
   } catch (error) {
     if (ZkError.is(error, 'NoNode')) return null;
     watcher?.release?.();
@@ -58,7 +65,7 @@ export async function exists(view: View, path: string, options: ReadOptions): Pr
   }
 }
 
-export function getChildren(view: View, path: string, options: ReadOptions): Promise<Children> {
+export function getChildren(view: View, path: string, options: WatchedOptions): Promise<Children> {
   const watcher = watcherOf(view, path, 'children', options);
   const request = { path: view.root.full(path), watch: watcher !== null };
   const call = makeCall('getChildren2', {
@@ -70,14 +77,14 @@ export function getChildren(view: View, path: string, options: ReadOptions): Pro
   return watched(view, call, options);
 }
 
-export async function getAcl(view: View, path: string, options: CallOptions): Promise<AclResult> {
+export async function getAcl(view: View, path: string, options: ReadOptions): Promise<AclResult> {
   const request = { path: view.root.full(path) };
   const call = makeCall('getACL', {
     request,
     path,
     map: ({ acl, stat }): AclResult => ({ acl: fromWireAcl(acl), stat: toStat(stat) }),
   });
-  return await view.connection.submit(call, options);
+  return await submitRead(view, call, options);
 }
 
 export async function sync(view: View, path: string, options: CallOptions): Promise<void> {
@@ -85,7 +92,7 @@ export async function sync(view: View, path: string, options: CallOptions): Prom
   return await view.connection.submit(makeCall('sync', { request, path, map: () => undefined }), options);
 }
 
-export async function ephemerals(view: View, prefix: string, options: CallOptions): Promise<string[]> {
+export async function ephemerals(view: View, prefix: string, options: ReadOptions): Promise<string[]> {
   const request = { prefixPath: view.root.full(prefix) };
   const call = makeCall('getEphemerals', {
     request,
@@ -96,13 +103,13 @@ export async function ephemerals(view: View, prefix: string, options: CallOption
         .filter((path) => view.root.holds(path))
         .map((path) => view.root.local(path)),
   });
-  return await view.connection.submit(call, options);
+  return await submitRead(view, call, options);
 }
 
-export async function countDescendants(view: View, path: string, options: CallOptions): Promise<number> {
+export async function countDescendants(view: View, path: string, options: ReadOptions): Promise<number> {
   const request = { path: view.root.full(path) };
   const call = makeCall('getAllChildrenNumber', { request, path, map: ({ totalNumber }) => totalNumber });
-  return await view.connection.submit(call, options);
+  return await submitRead(view, call, options);
 }
 
 export async function whoAmI(view: View, options: CallOptions): Promise<Identity[]> {
@@ -112,7 +119,7 @@ export async function whoAmI(view: View, options: CallOptions): Promise<Identity
     map: ({ clientInfo }) =>
       (clientInfo ?? []).map(({ authScheme, user }) => ({ scheme: authScheme ?? '', user: user ?? '' })),
   });
-  return await view.connection.submit(call, options);
+  return await submitRead(view, call, options);
 }
 
 /** Waits for the next creation, change or deletion of a node. */
@@ -144,15 +151,15 @@ function watcherOf(
   { watchManager, root }: View,
   path: string,
   kind: OneShotKind,
-  options: ReadOptions,
+  options: WatchedOptions,
 ): Watcher | null {
   if (options.watch === undefined) return null;
   return watchManager.oneShot(root, path, kind, options.watch, options.signal);
 }
 
 /** Submits a read that may set a watch. If the read fails, no watch is set, so its abort listener is removed. */
-function watched<T>(view: View, call: CallSpec<T>, options: CallOptions): Promise<T> {
-  const answer = view.connection.submit(call, options);
+function watched<T>(view: View, call: CallSpec<T>, options: ReadOptions): Promise<T> {
+  const answer = submitRead(view, call, options);
   const { watcher } = call;
   if (watcher === null) return answer;
   return answer.catch((error: unknown) => {

@@ -30,6 +30,8 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   dataLogDir: '事务日志目录；使用独立磁盘最有利于写入性能。',
   'datadir.autocreate': '数据目录不存在时自动创建。',
   'autopurge.purgeInterval': '自动清理旧快照和日志的间隔；0 表示关闭。Apache 默认关闭，容易写满磁盘。',
+  'history.retainHours': '清理时还会保留这段时间内的快照和日志，总大小不超过 history.maxSizeInMb。',
+  'history.maxSizeInMb': '历史超过此大小时，清理会将其缩短，但至少保留 autopurge.snapRetainCount 个快照。',
   'autopurge.snapRetainCount': '清理时保留的快照数（连同所需的日志），至少 3 个。',
   preAllocSize: '日志文件每次预分配的大小。',
   snapCount: '两次快照之间的事务数；实际值会随机减少，最多减半。',

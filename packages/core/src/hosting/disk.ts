@@ -273,11 +273,11 @@ export class Disk {
   }
 
   /** Deletes the files that the newest `keep` valid snapshots do not need. Verifying them blocks no other operation. */
-  purge(keep: number, done: Done<readonly string[]>): void {
+  purge(keep: number, done: Done<readonly string[]>, keepFrom?: number): void {
     invariant(keep >= 1, 'a purge keeps at least one snapshot', { keep });
     const inTurn = (removal: Steps<string | undefined>): Steps<string | undefined> =>
       wait<string | undefined>((ended) => this.#lane.add<string | undefined>(undefined, removal, ended));
-    run(purge(this.storage, this.dirs, keep, inTurn), done);
+    run(purge(this.storage, this.dirs, keep, inTurn, keepFrom), done);
   }
 
   /** Records which data files exist, so that `restoreDeleted` can detect an external deletion. */

@@ -27,9 +27,10 @@ export function obsoleteFiles(
   { snapDir, logDir }: HistoryDirs,
   keep: number,
   good: ReadonlySet<string>,
+  keepFrom?: number,
 ): string[] {
   const snapshots = snapshotsIn(files.list(snapDir)).map((file) => ({ ...file, valid: good.has(file.name) }));
-  const obsolete = decidePurge({ snapshots, logs: logFilesIn(files.list(logDir)), keep });
+  const obsolete = decidePurge({ snapshots, logs: logFilesIn(files.list(logDir)), keep, keepFrom });
   return [
     ...obsolete.snapshots.map((name) => `${snapDir}/${name}`),
     ...obsolete.logs.map((name) => `${logDir}/${name}`),
@@ -47,11 +48,12 @@ export function* purge(
   dirs: HistoryDirs,
   keep: number,
   inTurn: (removal: Removal) => Removal = (removal) => removal,
+  keepFrom?: number,
 ): Steps<readonly string[]> {
   const good = yield* goodSnapshots(storage, dirs, keep);
   const removed: string[] = [];
   for (;;) {
-    const path = yield* inTurn(removeFirst(storage, dirs, keep, good));
+    const path = yield* inTurn(removeFirst(storage, () => obsoleteFiles(storage.files, dirs, keep, good, keepFrom)));
     if (path === undefined) break;
     removed.push(path);
   }
@@ -59,8 +61,8 @@ export function* purge(
   return removed;
 }
 
-function* removeFirst(storage: Storage, dirs: HistoryDirs, keep: number, good: ReadonlySet<string>): Removal {
-  const [path] = obsoleteFiles(storage.files, dirs, keep, good);
+function* removeFirst(storage: Storage, obsolete: () => string[]): Removal {
+  const [path] = obsolete();
   if (path !== undefined) yield storage.remove(path);
   return path;
 }

@@ -1,5 +1,6 @@
 // Decides which files of a data directory are no longer needed. Pure: the server lists, verifies and deletes.
 
+import type { Zxid } from '@corral/protocol';
 import { logsAfter } from './file-names.ts';
 import type { NamedFile } from './file-names.ts';
 
@@ -10,6 +11,8 @@ export interface PurgeInput {
   readonly logs: readonly NamedFile[];
   /** Number of valid snapshots to keep. */
   readonly keep: number;
+  /** Also keeps the snapshots from this zxid on, with their logs. */
+  readonly keepFrom?: number | undefined;
 }
 
 export interface PurgeDecision {
@@ -21,13 +24,14 @@ export interface PurgeDecision {
  * Keeps the newest `keep` valid snapshots and every log that leads from the oldest of them to the present. A snapshot that
  * does not verify never counts, and with too few that do, nothing is deleted.
  */
-export function decidePurge({ snapshots, logs, keep }: PurgeInput): PurgeDecision {
+export function decidePurge({ snapshots, logs, keep, keepFrom = Infinity }: PurgeInput): PurgeDecision {
   const valid = snapshots.filter((snapshot) => snapshot.valid);
   const oldestKept = valid.at(-Math.max(1, keep));
   if (oldestKept === undefined) return { snapshots: [], logs: [] };
-  const needed = new Set(logsAfter(logs, oldestKept.zxid).map((log) => log.name));
+  const first = Math.min(oldestKept.zxid, keepFrom) as Zxid;
+  const needed = new Set(logsAfter(logs, first).map((log) => log.name));
   return {
-    snapshots: snapshots.filter((snapshot) => snapshot.zxid < oldestKept.zxid).map((snapshot) => snapshot.name),
+    snapshots: snapshots.filter((snapshot) => snapshot.zxid < first).map((snapshot) => snapshot.name),
     logs: logs.filter((log) => !needed.has(log.name)).map((log) => log.name),
   };
 }

@@ -28,6 +28,8 @@ export type AdminConnection = {
   readonly min_latency?: number;
   readonly avg_latency?: number;
   readonly max_latency?: number;
+  /** Not in Apache; absent unless the client gave itself a name. */
+  readonly client_name?: string;
 };
 
 type Connections = {

@@ -9,6 +9,8 @@ import type { Client } from '@corral/client/core';
 export interface Contender {
   /** Name of the contending process; for other client libraries, the data of the contender's node as text. */
   readonly id: string;
+  /** The option `name` of the contender's client. */
+  readonly name?: string;
   /** Host name. */
   readonly host?: string;
   /** Process id. */
@@ -46,11 +48,12 @@ let knownHost: string | undefined;
 /** The host name, cached because reading it is a system call. */
 const hostName = (): string | undefined => (knownHost ??= builtin<{ hostname(): string }>('node:os')?.hostname());
 
-export function identityOf({ clock }: Client, options: IdentityOptions): Omit<Contender, 'node'> {
+export function identityOf({ clock, name }: Client, options: IdentityOptions): Omit<Contender, 'node'> {
   const host = hostName();
   const pid = platform?.pid;
   return {
     id: options.id ?? (host === undefined ? clock.uuid() : `${host}:${pid ?? 0}`),
+    ...(name === undefined ? {} : { name }),
     ...(host === undefined ? {} : { host }),
     ...(pid === undefined ? {} : { pid }),
     since: new Date().toISOString(),

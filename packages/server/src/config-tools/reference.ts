@@ -88,7 +88,7 @@ export function settingsReference(): string {
     '## Four-letter words',
     '',
     'Without `4lw.commands.whitelist`, any caller may use conf, dirs, envi, hash, isro, mntr, ruok, srvr, stat, vote and wchs;',
-    'stat shows other machines only their own connection. cons, crst, dump, gtmk, srst, stmk, wchc and wchp are limited',
+    'stat shows other machines only their own connection. cons, crst, dump, gtmk, name, srst, stmk, wchc and wchp are limited',
     'to local callers. With the setting, only the listed words and srvr are enabled.',
     '',
     '## Accepted without effect',

@@ -23,7 +23,7 @@ type Subscriber = (config: Config, changes: readonly AdminSettingChange[]) => vo
 /** Live-changeable settings (`keys`) that have no effect while the setting `by` has the value `off`. */
 const switches: readonly (readonly [keys: RegExp, by: SettingName, off: unknown])[] = [
   [/^otel\./, 'otelEndpoint', undefined],
-  [/^autopurge\./, 'purgeIntervalHours', 0],
+  [/^(autopurge|history)\./, 'purgeIntervalHours', 0],
   [/^largeRequest/, 'largeRequestThreshold', -1],
   [/^connection_throttle_/, 'connectionTokens', 0],
   [/^connection_throttle_.*weight/, 'connectionWeighted', false],
@@ -40,10 +40,16 @@ export class LiveSettings {
   config: Config;
   readonly #started: Pick<LoadedConfig, 'config' | 'sources'>;
   readonly #subscribers: { readonly names: readonly SettingName[] | 'all'; readonly apply: Subscriber }[] = [];
+  readonly #changed = new Set<SettingName>();
 
   constructor(started: Pick<LoadedConfig, 'config' | 'sources'>) {
     this.config = started.config;
     this.#started = started;
+  }
+
+  /** True if the configuration or a later change has set this setting, even to its default. */
+  isGiven(name: SettingName): boolean {
+    return this.#started.sources[name] !== 'default' || this.#changed.has(name);
   }
 
   /** Calls `apply` after every change that names one of these settings. */
@@ -69,6 +75,7 @@ export class LiveSettings {
       return { key: row.key, before: textOf(row, this.config[name]), value, keep };
     });
     this.config = config;
+    for (const name of texts.keys()) this.#changed.add(name);
     for (const { names, apply } of this.#subscribers)
       if (names === 'all' || names.some((name) => texts.has(name))) apply(config, changes);
     return { changes, notices: [...notices, ...[...texts.keys()].flatMap((name) => idleNotices(name, config))] };

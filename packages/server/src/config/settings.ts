@@ -89,6 +89,24 @@ const storage = {
       { image: 'ZOO_AUTOPURGE_SNAPRETAINCOUNT' },
     ),
   ),
+  historyRetainHours: hot(
+    cfg(
+      'history.retainHours',
+      integer({ unit: 'hours' }),
+      undefined,
+      'A purge also retains the snapshots and logs of this period, within history.maxSizeInMb.',
+      { fallbackText: '24, or 0 if an autopurge setting is given' },
+    ),
+  ),
+  historyMaxSizeMb: hot(
+    cfg(
+      'history.maxSizeInMb',
+      integer({ unit: 'MiB' }),
+      undefined,
+      'Size above which a purge shortens the history, though not below autopurge.snapRetainCount snapshots.',
+      { fallbackText: '10240, or a tenth of the disk if that is less' },
+    ),
+  ),
   preAllocSizeKb: property('preAllocSize', integer({ unit: 'KiB' }), 65536, 'Preallocation step of log files.'),
   snapCount: hot(
     property(

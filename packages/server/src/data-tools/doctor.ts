@@ -9,6 +9,7 @@ import type { Zxid } from '@corral/protocol';
 import { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd } from './inspect.ts';
 import type { InspectedFiles } from './inspect.ts';
 import { NodeFiles, temporaryPrefix } from '../storage/node-files.ts';
+import { historyReach } from '../storage/retention.ts';
 
 export interface Finding {
   readonly level: 'ok' | 'note' | 'problem';
@@ -69,6 +70,14 @@ export function diagnose(directories: DataDirectories, inspected: InspectedFiles
     lastZxid: start.lastZxid,
     refused: start.refused,
   };
+}
+
+/** How far back the history reaches. Nothing if the directory has a problem, which may be a gap. */
+export function reachFindings(diagnosis: Diagnosis): Finding[] {
+  const reach = historyReach(diagnosis);
+  if (reach === undefined || diagnosis.findings.some(({ level }) => level === 'problem')) return [];
+  const text = `the history reaches back to ${formatZxid(reach.zxid)}, written at ${new Date(reach.since).toISOString()}`;
+  return [{ level: 'ok', file: diagnosis.snapDir, text }];
 }
 
 interface Start {

@@ -4,6 +4,7 @@
 // `4lw.commands.whitelist` works as in Apache. Without it, cheap read-only words that reveal no clients are open to
 // all, and the rest only to local callers. `stat` shows a remote caller only its own connection.
 
+import { formatSessionId } from '@corral/protocol';
 import type { ServerStatus } from '../status/server-status.ts';
 import * as text from './format.ts';
 import { isLocalCaller } from '../util/addresses.ts';
@@ -41,6 +42,8 @@ const words = {
   hash: everyone(text.hash),
   isro: always(everyone((facts) => [!facts.serving().serving ? 'null' : facts.mode() === 'read-only' ? 'ro' : 'rw'])),
   mntr: everyone(text.mntr),
+  /** A Corral extension: the names of clients, which parsers of `cons` would not expect there. */
+  name: local(clientNames),
   ruok: always(everyone(() => ['imok'])),
   srst: local((facts) => {
     facts.resetServerStats();
@@ -104,8 +107,14 @@ function isEnabled(word: FourLetterWord, facts: ServerStatus, isLocal: boolean):
   const { fourLetterWhitelist, readOnlyModeEnabled } = facts.config;
   if (word === 'telnetClose' || word === 'srvr') return true;
   if (fourLetterWhitelist === undefined) return words[word].audience === 'everyone' || isLocal;
+  if (word === 'name' && fourLetterWhitelist.includes('cons')) return true;
   if (word === 'isro' && readOnlyModeEnabled) return true;
   return fourLetterWhitelist.includes('*') || fourLetterWhitelist.includes(word);
+}
+
+function* clientNames(facts: ServerStatus): Generator<string> {
+  for (const { sessionId, name } of facts.connections())
+    if (name !== undefined) yield `${formatSessionId(sessionId)}\t${name}\n`;
 }
 
 function setTraceMask(facts: ServerStatus, call: Call): string[] {

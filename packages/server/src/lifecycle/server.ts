@@ -167,7 +167,7 @@ export class CorralServer {
       (snapshot) => this.#restore(snapshot),
     );
     this.facts.restored(restored.result, restoredMs);
-    this.#stopPurging = startAutopurge(settings, this.host.disk, logger);
+    this.#stopPurging = startAutopurge(settings, this.host.disk, logger, (zxid) => labels.purge(zxid));
     applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
   }
 

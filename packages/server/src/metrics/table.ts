@@ -35,6 +35,9 @@ export const gauges = {
     'Writes refused because their transaction would exceed jute.maxbuffer plus jute.maxbuffer.extrasize.',
   non_mtls_remote_conn_count: 'Connections from other machines without a client certificate.',
   non_mtls_local_conn_count: 'Connections from this machine without a client certificate.',
+  history_reach_seconds: 'Age of the oldest state that the snapshots and logs can rebuild. Not in Apache.',
+  sequence_used_percent:
+    'Highest sequence counter of any node, in percent of 2^31, where sequential names turn negative. Not in Apache.',
 } as const;
 
 /** Values that exist only in some roles; a server reports those of its present role. */

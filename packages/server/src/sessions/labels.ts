@@ -43,7 +43,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   /** By connection id, for a lookup on every write. */
   readonly #labeled: (Labeled | undefined)[] = [];
   readonly #unpublished: LabelRecord[] = [];
-  #loaded = Promise.resolve();
+  #loaded: Promise<void> | undefined;
   #sweeping: NodeJS.Timeout | undefined;
   #isFlushDue = false;
   #flushedAt = -Infinity;
@@ -68,8 +68,12 @@ export class SessionLabels implements LabelProbe, ClientLabels {
 
   start(): void {
     this.#exchangedUpTo = this.#history.parts.engine().inspect().tree.lastZxid;
-    this.#loaded = this.#store.load(this.#stopped.signal).catch(this.#failed);
+    void this.#load();
     this.#sweeping = setInterval(() => this.#sweep(), sweepMs).unref();
+  }
+
+  #load(): Promise<void> {
+    return (this.#loaded ??= this.#store.load(this.#stopped.signal).catch(this.#failed));
   }
 
   stop(): Promise<void> {
@@ -80,7 +84,9 @@ export class SessionLabels implements LabelProbe, ClientLabels {
 
   /** Deletes the labels of transactions before `zxid`. Never rejects. */
   purge(zxid: number): Promise<void> {
-    return this.#loaded.then(() => this.#store.purge(zxid)).catch(this.#failed);
+    return this.#load()
+      .then(() => (this.#stopped.signal.aborted ? undefined : this.#store.purge(zxid)))
+      .catch(this.#failed);
   }
 
   // Lookups.

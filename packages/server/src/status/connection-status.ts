@@ -10,6 +10,7 @@ export function connectionStatus(connection: Connection, address: string): Conne
   const sent = Math.max(1, connection.packetsSent);
   return {
     address,
+    name: connection.name,
     secure: connection.isSecure,
     interestOps: connection.stalled === 'no' ? 1 : 0,
     outstanding: connection.waiting.length,

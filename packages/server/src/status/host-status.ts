@@ -43,6 +43,8 @@ import { SessionReports } from '../sessions/reports.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
 import { connectionStatus } from './connection-status.ts';
+import { SequenceUsage } from './sequence-usage.ts';
+import { historyReach } from '../storage/retention.ts';
 
 /** Time a leader stays out of elections after a handover, so that another member wins. */
 const restMs = 1000;
@@ -73,6 +75,7 @@ export class HostStatus implements ServerStatus {
   readonly #host: EngineHost;
   readonly #listener: ClientListener;
   #state: 'starting' | 'serving' | 'stopping' = 'starting';
+  readonly #sequences = new SequenceUsage();
   #servingSince = 0;
   #traceMask = 306n;
   #words = 0;
@@ -198,6 +201,8 @@ export class HostStatus implements ServerStatus {
       outstanding_tls_handshake: this.#listener.handshakes.size,
       auth_failed_count: stats.authFailures,
       txns_too_long_count: stats.txnsTooLong,
+      history_reach_seconds: secondsSince(historyReach(this.#host.disk.dirs)?.since),
+      sequence_used_percent: this.#sequences.percent(tree),
       ...withoutCertificate(this.#view.connections.values()),
     };
   }
@@ -354,6 +359,8 @@ export class HostStatus implements ServerStatus {
     return { lastZxid: await this.#restore(snapshot) };
   }
 }
+
+const secondsSince = (time = Infinity): number => Math.max(0, Math.round((Date.now() - time) / 1000));
 
 function withoutCertificate(
   connections: Iterable<Connection>,

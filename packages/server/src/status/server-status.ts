@@ -14,6 +14,8 @@ import type { MetricsSource } from '../metrics/source.ts';
 export interface ConnectionStatus {
   /** The client's address and port, such as `127.0.0.1:53852` or `[::1]:53852`. */
   readonly address: string;
+  /** The name that the client gave itself. */
+  readonly name?: string | undefined;
   readonly secure: boolean;
   /** Java NIO interest set: 1 when reading, 5 when also waiting to write, 0 when throttled. */
   readonly interestOps: number;

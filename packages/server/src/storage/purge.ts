@@ -7,9 +7,12 @@ import type { Logger } from '../logging/logger.ts';
 import { timerMs } from '../util/timers.ts';
 import { NodeStorage } from './node-storage.ts';
 import { promised } from './task.ts';
+import { historyReach, planRetention, retainMsOf } from './retention.ts';
 
 export const snapshotsKeptMin = 3;
 const hourMs = 3_600_000;
+/** Interval at which the size of the history is checked between two purges. */
+const sizeCheckMs = 60_000;
 
 export interface PurgeOptions extends HistoryDirs {
   /** Valid snapshots to keep; at least 3. */
@@ -50,20 +53,44 @@ export function startPurging(intervalHours: number, purgeNow: () => void): () =>
   return () => clearInterval(timer);
 }
 
-/** Runs autopurge. Changing the interval purges immediately and restarts the timer. Returns a function that stops it. */
-export function startAutopurge(settings: LiveSettings, disk: Disk, logger: Logger): () => void {
-  const purgeNow = (): void =>
-    disk.purge(Math.max(snapshotsKeptMin, settings.config.snapRetainCount), (error, removed = []) => {
-      if (error !== undefined) logger.error({ error: String(error) }, 'old snapshots and logs could not be deleted');
-      else if (removed.length > 0) logger.info({ files: removed.length }, 'old snapshots and logs deleted');
-    });
-  let stop: (() => void) | undefined = startPurging(settings.config.purgeIntervalHours, purgeNow);
-  settings.follow(['purgeIntervalHours'], ({ purgeIntervalHours }) => {
-    stop?.();
-    stop &&= startPurging(purgeIntervalHours, purgeNow);
+/**
+ * Runs autopurge. Changing the interval or the retention purges immediately and restarts the timer. `purgeLabels` is
+ * called with the zxid at which the history begins. Returns a function that stops it.
+ */
+export function startAutopurge(
+  settings: LiveSettings,
+  disk: Disk,
+  logger: Logger,
+  purgeLabels: (before: number) => Promise<void>,
+): () => void {
+  let running = Promise.resolve();
+  let isStopped = false;
+  const purgeFiles = async (isDue: boolean): Promise<void> => {
+    const { purgeIntervalHours, snapRetainCount } = settings.config;
+    const plan =
+      purgeIntervalHours > 0 && retainMsOf(settings) > 0 ? await planRetention(settings, disk.dirs) : undefined;
+    const isTooLarge = plan !== undefined && plan.bytes > plan.bytesMax;
+    // A purge reads whole snapshots to verify them, so skip it if nothing has expired.
+    if (isStopped || plan?.expired === 0 || !(isDue || isTooLarge)) return;
+    const keep = Math.max(snapshotsKeptMin, snapRetainCount);
+    const removed = await promised<readonly string[]>((done) => disk.purge(keep, done, plan?.keepFrom));
+    if (removed.length > 0) logger.info({ files: removed.length }, 'old snapshots and logs deleted');
+  };
+  const check = (isDue: boolean): void => {
+    running = running
+      .then(() => purgeFiles(isDue))
+      .then(() => (isStopped ? undefined : purgeLabels(historyReach(disk.dirs)?.zxid ?? 0)))
+      .catch((error: unknown) => logger.error({ error: String(error) }, 'old snapshots and logs could not be deleted'));
+  };
+  const sizeTimer = setInterval(() => check(false), sizeCheckMs).unref();
+  let stop = startPurging(settings.config.purgeIntervalHours, () => check(true));
+  settings.follow(['purgeIntervalHours', 'historyRetainHours', 'historyMaxSizeMb'], ({ purgeIntervalHours }) => {
+    stop();
+    if (!isStopped) stop = startPurging(purgeIntervalHours, () => check(true));
   });
   return () => {
-    stop?.();
-    stop = undefined;
+    isStopped = true;
+    clearInterval(sizeTimer);
+    stop();
   };
 }

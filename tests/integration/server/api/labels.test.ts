@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
+import { lock } from '@corral/recipes';
 import { labelsInDirectory } from '@corral/server';
 import { expect, it } from 'vitest';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
@@ -71,6 +72,15 @@ it('copies labels to all members, also to one that joins later, and keeps them w
       const labels = txns.map(({ session, zxid }) => server.facts.labels.labelAt(BigInt(session), Number(zxid)));
       expect((await Promise.all(labels)).map((label) => label?.name)).toEqual(['app-0', 'app-1', 'app-2']);
     });
+});
+
+it('shows the name in the lists of sessions and of lock holders', async () => {
+  const scene = await Scene.begin({ '4lw.commands.whitelist': 'cons' });
+  const address = `127.0.0.1:${scene.server!.port}`;
+  await using zk = await connect(address, { name: 'billing-1' });
+  await lock(zk, '/lock').acquire();
+  for (const args of [['sessions'], ['sessions', '--admin', scene.admin], ['lock', '/lock', '--list']])
+    expect((await scene.corral([...args, '-s', address])).out).toContain('billing-1');
 });
 
 it('tells a named client that the server requires authentication', async () => {

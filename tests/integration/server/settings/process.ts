@@ -22,6 +22,7 @@ import { WireClient } from '../wire.ts';
 import { inDirectory, laterChanges, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 import { corral } from '../../../harness/places.ts';
+import { answering } from './answering.ts';
 
 type Look = (server: RunningServer, dir: string) => unknown;
 
@@ -94,20 +95,7 @@ async function snapshotsLeft(_: RunningServer, dir: string): Promise<string> {
   return count() > 5 ? 'all' : String(count());
 }
 
-/** The addresses of this machine, of two, that answer. */
-async function answering(port: number): Promise<string> {
-  const found: string[] = [];
-  for (const host of ['127.0.0.1', '127.0.0.2']) {
-    const socket = connect(port, host);
-    const isOpen = await once(socket, 'connect').then(
-      () => true,
-      () => false,
-    );
-    if (isOpen) found.push(host);
-    socket.destroy();
-  }
-  return found.join(' ');
-}
+const hourly = { 'autopurge.purgeInterval': 1, 'history.retainHours': 1 };
 
 async function word(port: number, text: string): Promise<string> {
   const socket = connect(port, '127.0.0.1');
@@ -238,6 +226,8 @@ export const processProofs: Proofs = {
   ),
   dataDirAutocreate: proof({ true: 'started', false: 'refused' }, alone(started)),
   purgeIntervalHours: proof({ 1: '3', 0: 'all' }, onFiles(writeSnapshots, snapshotsLeft)),
+  historyRetainHours: proof({ 0: '3', 1: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
+  historyMaxSizeMb: proof({ 0: '3', 1: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
   snapRetainCount: proof({ 3: '3', 5: '5' }, onFiles(writeSnapshots, snapshotsLeft), { 'autopurge.purgeInterval': 1 }),
   preAllocSizeKb: proof(
     { 0: false, 1024: true },

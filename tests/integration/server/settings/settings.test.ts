@@ -50,8 +50,14 @@ describe('the behavior of the server depends on', () => {
   }
 });
 
-/** Their proofs look at what a start does; hot-settings.test.ts changes them in a running server. */
-const provedElsewhere: readonly string[] = ['logLevel', 'purgeIntervalHours', 'snapRetainCount'];
+/** Their proofs look at what a start does; hot-settings.test.ts and retention.test.ts change them later. */
+const provedElsewhere: readonly string[] = [
+  'logLevel',
+  'purgeIntervalHours',
+  'snapRetainCount',
+  'historyRetainHours',
+  'historyMaxSizeMb',
+];
 
 describe('a server that started with another value shows the same after a change of', () => {
   for (const [name, row] of rows.filter(([name, { isHot }]) => isHot === true && !provedElsewhere.includes(name)))
@@ -118,6 +124,8 @@ const bounds: Readonly<Record<string, readonly [least: number, largest: number, 
   clientPortListenBacklog: [-1, 65_535, 'refused'],
   'autopurge.purgeInterval': [0, intMax, 'raised'],
   'autopurge.snapRetainCount': [3, intMax, 'raised'],
+  'history.retainHours': [0, intMax, 'refused'],
+  'history.maxSizeInMb': [0, intMax, 'refused'],
   preAllocSize: [0, intMax, 'refused'],
   snapCount: [2, intMax, 'raised'],
   snapSizeLimitInKb: [-1, Number.MAX_SAFE_INTEGER, 'raised'],

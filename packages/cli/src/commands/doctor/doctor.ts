@@ -1,6 +1,6 @@
 // corral doctor: diagnoses a running ensemble, a configuration or a data directory, and repairs data directories.
 
-import { describeDiagnosis, diagnose, repair, restoreVote, tidyUp, voteFindings } from '@corral/server';
+import { describeDiagnosis, diagnose, reachFindings, repair, restoreVote, tidyUp, voteFindings } from '@corral/server';
 import type { DataDirectories } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -12,6 +12,7 @@ import { colorsFor, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { existing, missesLogs } from '../../lib/data-files.ts';
+import { limitFindings } from './limits.ts';
 
 interface DoctorOptions {
   readonly config?: string;
@@ -77,7 +78,7 @@ async function live(globals: GlobalOptions, admin: string | undefined, context: 
   const facts = await examineLive(globals, context);
   const { obstacleFindings } = await import('../../ensemble/quorum-obstacles.ts');
   const obstacles = await obstacleFindings(facts.status, admin, globals);
-  const found = [...findings(facts), ...obstacles];
+  const found = [...findings(facts), ...limitFindings(facts.metrics, facts.sequences), ...obstacles];
   const colors = colorsFor(context.stdout, context, globals.color);
   const paint = { ok: colors.green, warning: colors.yellow, problem: colors.red };
   const text = () =>
@@ -140,7 +141,10 @@ async function fixAndPrint(
 
 async function examine(directories: DataDirectories, output: OutputFormat, context: Context): Promise<void> {
   const ofFiles = diagnose(directories);
-  const diagnosis = { ...ofFiles, findings: [...ofFiles.findings, ...voteFindings(directories)] };
+  const diagnosis = {
+    ...ofFiles,
+    findings: [...ofFiles.findings, ...reachFindings(ofFiles), ...voteFindings(directories)],
+  };
   await report(context, output, { value: diagnosis, text: () => `${describeDiagnosis(diagnosis)}\n` });
   if (missesLogs(directories, diagnosis))
     context.stderr.write('there are no transaction logs here: is there a dataLogDir? name it with --data-log-dir\n');

@@ -10,17 +10,24 @@ import type { Context } from '../../lib/context.ts';
 import { ifAllowed, walk } from '../../nodes/walk.ts';
 import { withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
+import { sequenceFindings } from './limits.ts';
+
+type Sequences = ReturnType<typeof sequenceFindings>;
 
 const closedTree: TreeFacts = { nodes: 0, complete: false, crowded: [], heavy: [], worldWritable: false };
 
-export async function examineLive(globals: GlobalOptions, context: Context): Promise<LiveFacts> {
+export async function examineLive(
+  globals: GlobalOptions,
+  context: Context,
+): Promise<LiveFacts & { sequences?: Sequences }> {
+  const sequences: Sequences = [];
   const status = await survey(globals, context);
   try {
     const rest = await withClient(globals, 'one command', async (task) => ({
-      tree: (await ifAllowed(scanTree(task))) ?? closedTree,
+      tree: (await ifAllowed(scanTree(task, sequences))) ?? closedTree,
       ...(await tryWrite(task)),
     }));
-    return { status, metrics: await metricsOf(globals), ...rest };
+    return { status, sequences, metrics: await metricsOf(globals), ...rest };
   } catch (error) {
     // Without a session, report the status alone. A session is always attempted, because a server that blocks `srvr`
     // may still be serving.
@@ -38,13 +45,14 @@ async function metricsOf({ target }: GlobalOptions): Promise<Map<string, Record<
   return new Map(await Promise.all(asked));
 }
 
-async function scanTree({ client, call }: Task): Promise<TreeFacts> {
+async function scanTree({ client, call }: Task, sequences: Sequences): Promise<TreeFacts> {
   const crowded: { path: string; children: number }[] = [];
   const heavy: { path: string; bytes: number }[] = [];
   const denied: string[] = [];
   let nodes = 0;
   for await (const { path, stat } of walk(client, '/', call, { onDenied: (one) => void denied.push(one) })) {
     nodes += 1;
+    sequences.push(...sequenceFindings(path, stat));
     if (stat.numChildren >= treeLimits.children) crowded.push({ path, children: stat.numChildren });
     if (stat.dataLength >= treeLimits.bytes) heavy.push({ path, bytes: stat.dataLength });
     if (nodes >= treeLimits.nodes) break;

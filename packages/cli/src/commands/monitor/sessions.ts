@@ -1,3 +1,5 @@
+import { formatHostPort } from '@corral/protocol';
+import { fourLetterWord } from '@corral/server/cluster';
 import type { Command } from 'commander';
 import { connectionsOf } from '../../admin-client/connections.ts';
 import type { Connection } from '../../admin-client/connections.ts';
@@ -7,6 +9,8 @@ import { report } from '../../lib/output.ts';
 import { examples } from '../../lib/verb.ts';
 import { askWord, failIfUnanswered } from '../../admin-client/four-letter.ts';
 import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';
 
 export function registerSessions(program: Command, context: Context): void {
   const command = program
@@ -16,13 +20,34 @@ export function registerSessions(program: Command, context: Context): void {
     .action(async ({ admin }: { admin?: string }, command: Command) => {
       const globals = globalsOf(command);
       const { answers, failures } = await askWord('cons', globals, admin);
-      const rows = answers.flatMap(connectionsOf);
+      const names =
+        admin === undefined
+          ? await namesBySession(
+              globals,
+              answers.map(({ server }) => server),
+            )
+          : undefined;
+      const rows = answers.flatMap(connectionsOf).map((row) => ({ ...row, name: names?.get(row.session) ?? row.name }));
       await report(context, globals.output, { value: rows, rows, text: () => tableText([head, ...rows.map(cells)]) });
       failIfUnanswered(failures, context);
     });
   examples(command, 'sessions', 'sessions --admin zk1:8080 -o json');
 }
 
-const head = ['SERVER', 'CLIENT', 'SESSION', 'TIMEOUT', 'RECEIVED', 'SENT', 'QUEUED', 'LAST', 'MAX ms'];
+/** Asks only Corral servers, because Apache logs a warning for an unknown word. */
+async function namesBySession(
+  { target, timeout }: GlobalOptions,
+  servers: readonly string[],
+): Promise<Map<string | null, string>> {
+  const endpoints = serversOf(target).endpoints.filter((endpoint) => servers.includes(formatHostPort(endpoint)));
+  const texts = endpoints.map(async (endpoint) => {
+    const ask = (word: string) => fourLetterWord(word, endpoint, Math.min(timeout, queryTimeoutMs)).catch(() => '');
+    return (await ask('srvr')).includes('-corral-') ? ask('name') : '';
+  });
+  const found = (await Promise.all(texts)).join('').matchAll(/^(0x[\da-f]+)\t(.+)$/gm);
+  return new Map(Array.from(found, ([, session, name]) => [session, name]));
+}
+
+const head = ['SERVER', 'CLIENT', 'SESSION', 'TIMEOUT', 'RECEIVED', 'SENT', 'QUEUED', 'LAST', 'MAX ms', 'NAME'];
 const cells = (row: Connection): string[] =>
   Object.values(row).map((value: string | number | null) => (value === null ? '-' : String(value)));

@@ -36,7 +36,8 @@ export function registerLock(program: Command, context: Context): void {
           await report(context, globals.output, {
             value: rows,
             rows,
-            text: () => lines(rows.map(({ id, node }) => `${id}  ${node}`)),
+            text: () =>
+              lines(rows.map(({ id, node, name }) => `${id}  ${node}${typeof name === 'string' ? `  ${name}` : ''}`)),
           });
           return 0;
         }

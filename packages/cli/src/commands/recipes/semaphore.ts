@@ -39,7 +39,8 @@ export function registerSemaphore(program: Command, context: Context): void {
           await report(context, globals.output, {
             value: rows,
             rows,
-            text: () => lines(rows.map(({ id, node }) => `${id}  ${node}`)),
+            text: () =>
+              lines(rows.map(({ id, node, name }) => `${id}  ${node}${typeof name === 'string' ? `  ${name}` : ''}`)),
           });
           return 0;
         }

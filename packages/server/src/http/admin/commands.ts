@@ -279,6 +279,7 @@ function connectionFields(connection: ConnectionStatus): AdminConnection {
     min_latency: connection.minLatency,
     avg_latency: connection.avgLatency,
     max_latency: connection.maxLatency,
+    ...(connection.name !== undefined && { client_name: connection.name }),
   };
 }
 

@@ -9,6 +9,7 @@ import { ProtocolError, counted, formatZxid } from '@corral/protocol';
 import { dataDirs } from '../../../storage/restore.ts';
 import { errorCode } from '../../../storage/node-files.ts';
 import { snapshotsKeptMin } from '../../../storage/purge.ts';
+import { historyReach, planRetention } from '../../../storage/retention.ts';
 import { checkSnapshot } from '../../../storage/snapshot-files.ts';
 import type { Call } from '../context/call.ts';
 import { DamagedLog, LogReader, recordsOf } from '../../../storage/log-reader.ts';
@@ -27,8 +28,12 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
   const ranking = new Ranking<Listing['files'][number]>(paging);
   const { snapDir, logDir, snapshots, logs } = await filesOf(call);
   const keep = Math.max(snapshotsKeptMin, config.snapRetainCount);
+  const { keepFrom, bytes, bytesMax, retainMs } = await planRetention(call.facts.settings, { snapDir, logDir });
+  const reach = historyReach({ snapDir, logDir });
+  const history =
+    reach === undefined ? null : { bytes, bytesMax, retainMs, since: reach.since, zxid: formatZxid(reach.zxid) };
   // Assume that all snapshots are valid. A real purge verifies them, which is too slow for a listing.
-  const plan = decidePurge({ snapshots: snapshots.map((file) => ({ ...file, valid: true })), logs, keep });
+  const plan = decidePurge({ snapshots: snapshots.map((file) => ({ ...file, valid: true })), logs, keep, keepFrom });
   const obsolete = new Set([...plan.snapshots, ...plan.logs]);
   const sums = { snapshot: { files: 0, bytes: 0 }, log: { files: 0, bytes: 0 }, purge: { files: 0, bytes: 0 } };
   for (const [kind, dir, files] of [['snapshot', snapDir, snapshots] as const, ['log', logDir, logs] as const]) {
@@ -46,7 +51,7 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
   const { items: files, ...extent } = ranking.page();
   const purge = { ...sums.purge, keep, intervalHours: config.purgeIntervalHours };
   const slowFsyncs = call.facts.slowFsyncs();
-  return { snapDir, logDir, snapshots: sums.snapshot, logs: sums.log, purge, slowFsyncs, files, ...extent };
+  return { snapDir, logDir, snapshots: sums.snapshot, logs: sums.log, purge, history, slowFsyncs, files, ...extent };
 }
 
 function unlessGone(error: unknown): undefined {

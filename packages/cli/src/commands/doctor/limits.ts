@@ -1,0 +1,40 @@
+// The findings of `corral doctor` about the reach of the history, and about sequence counters that near their overflow.
+
+import type { Stat } from '@corral/client';
+import { counted } from '@corral/protocol';
+import type { LiveFacts, findings } from '@corral/server/cluster';
+
+type Finding = ReturnType<typeof findings>[number];
+
+const sequenceWarningPercent = 80;
+
+/** The warning for a node, if any. A Stat's cversion also counts deletes, and wraps around before the counter does. */
+export const sequenceFindings = (
+  path: string,
+  { cversion, numChildren }: Pick<Stat, 'cversion' | 'numChildren'>,
+): Finding[] => sequenceWarning(path, Math.floor((100 * ((cversion + numChildren) >>> 0)) / 2 ** 32));
+
+function sequenceWarning(node: string, percent: number): Finding[] {
+  if (percent < sequenceWarningPercent) return [];
+  const text = `the sequence counter of ${node} has used ${percent} % of its range`;
+  const advice = 'delete and recreate the node while it is unused: after 2^31 creates, sequential names turn negative';
+  return [{ level: 'warning', text, advice }];
+}
+
+/** `sequences` are the warnings from a walk of the tree. The servers' metric also covers the nodes that it missed. */
+export function limitFindings(metrics: LiveFacts['metrics'], sequences: readonly Finding[] = []): Finding[] {
+  const valuesOf = (name: string): number[] =>
+    [...(metrics?.values() ?? [])].map((values) => values[name] ?? NaN).filter(Number.isFinite);
+  const warnings =
+    sequences.length > 0 ? sequences : sequenceWarning('a node', Math.max(...valuesOf('sequence_used_percent')));
+  const reaches = valuesOf('history_reach_seconds');
+  if (reaches.length === 0) return [...warnings];
+  const [longest, shortest] = [ageText(Math.max(...reaches)), ageText(Math.min(...reaches))];
+  const text = `the history reaches back ${longest}${shortest === longest ? '' : `, on one server only ${shortest}`}`;
+  return [{ level: 'ok', text }, ...warnings];
+}
+
+function ageText(seconds: number): string {
+  if (seconds < 60) return 'less than a minute';
+  return seconds < 7200 ? counted(Math.floor(seconds / 60), 'minute') : counted(Math.floor(seconds / 3600), 'hour');
+}
