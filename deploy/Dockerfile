@@ -3,6 +3,7 @@
 # The executable embeds the Node.js of this image.
 ARG NODE_IMAGE=docker.io/library/node:24-bookworm-slim
 FROM $NODE_IMAGE AS build
+RUN apt-get update && apt-get install -y --no-install-recommends libgssapi-krb5-2
 WORKDIR /build
 # Manifests first, so that the npm ci layer stays cached when only sources change.
 COPY package.json package-lock.json ./

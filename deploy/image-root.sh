@@ -9,14 +9,16 @@ install -D -m 0755 "$executable" "$root/usr/local/bin/corral"
 ln -s corral "$root/usr/local/bin/zkCli.sh"
 ln -s corral "$root/usr/local/bin/zkServer.sh"
 
-for library in $(ldd "$executable" | grep -o '/[^ ]*'); do
+# The Kerberos library is loaded on demand, so ldd does not list it for the executable.
+gssapi=$(dpkg-query --listfiles libgssapi-krb5-2 | grep '/libgssapi_krb5\.so\.2$')
+for library in $(ldd "$executable" "$gssapi" | grep -o '/[^ :]*\.so[^ :]*'); do
   install -D -m 0755 "$library" "$root$library"
 done
 
 # Scanners learn from these files which versions of the libraries are inside.
 install -D -m 0644 /etc/os-release "$root/etc/os-release"
 mkdir -p "$root/var/lib/dpkg/status.d"
-for package in libc6 libgcc-s1 libstdc++6; do
+for package in libc6 libgcc-s1 libstdc++6 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libcom-err2 libkeyutils1; do
   dpkg-query --status "$package" > "$root/var/lib/dpkg/status.d/$package"
   install -D -m 0644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
 done

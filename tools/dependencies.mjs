@@ -26,9 +26,14 @@ const shipped = [...places].map((place) => ({ name: place.replace(/.*node_module
 const foreign = shipped.filter(({ name }) => !name.startsWith('@corral/'));
 const allowed = read('allowed-dependencies.txt').trim().split('\n');
 
+/** koffi's script only compiles the addon where no prebuilt one loads. It works with --ignore-scripts too. */
+const reviewedScripts = ['koffi'];
+
 const problems = [
   ...foreign.filter(({ name }) => !allowed.includes(name)).map(({ name }) => `${name} is not allowed`),
-  ...foreign.filter((one) => one.hasInstallScript).map(({ name }) => `${name} runs a script when it is installed`),
+  ...foreign
+    .filter((one) => one.hasInstallScript && !reviewedScripts.includes(one.name))
+    .map(({ name }) => `${name} runs a script when it is installed`),
   ...allowed.filter((name) => !foreign.some((one) => one.name === name)).map((name) => `${name} is not used any more`),
 ];
 for (const problem of new Set(problems)) console.error(`tools/allowed-dependencies.txt: ${problem}`);

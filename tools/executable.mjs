@@ -28,7 +28,7 @@ await program(help, { out: join(root, 'dist', 'corral'), node: process.execPath 
   const folder = mkdtempSync(join(tmpdir(), 'corral-executable-'));
   try {
     console.log('Bundling ...');
-    const blob = blobOf(await assets(), folder);
+    const blob = blobOf(await assets(platform), folder);
     console.log(`Putting the bundle into Node ${process.versions.node} for ${platform} ...`);
     const file = join(folder, 'corral');
     inject(node, platform, blob, file);
@@ -56,13 +56,26 @@ function checkNode(node) {
   return platform;
 }
 
-/** The embedded assets, by key. */
-async function assets() {
+/** The file of koffi's addon, which Kerberos needs. npm installs only this machine's. @param {string} platform */
+function koffiAddon(platform) {
+  const name = `@koromix/koffi-${platform}`;
+  const file = join(root, 'node_modules', name, platform.replace('-', '_'), 'koffi.node');
+  if (!platform.startsWith('linux')) return undefined;
+  if (existsSync(file)) return file;
+  console.log(`This executable will lack Kerberos, because ${name} is not installed.`);
+  return undefined;
+}
+
+/** The embedded assets, by key. @param {string} platform */
+async function assets(platform) {
   const ui = join(root, 'packages', 'console', 'dist', 'ui');
   if (!existsSync(join(ui, 'index.html'))) throw new Error('The console is not built. Run npm run build first.');
   const { code, files } = await bundle(root);
+  const addon = koffiAddon(platform);
+  if (addon !== undefined) files.push(join(root, 'node_modules', 'koffi'));
   /** @type {Map<string, string | Buffer>} */
   const all = new Map([...code, ...materials(root, files)]);
+  if (addon !== undefined) all.set('koffi.node', readFileSync(addon));
   for (const name of readdirSync(ui, { recursive: true, encoding: 'utf8' }))
     if (!name.startsWith('.') && statSync(join(ui, name)).isFile()) all.set(`ui/${name}`, readFileSync(join(ui, name)));
   return all;

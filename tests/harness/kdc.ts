@@ -1,12 +1,12 @@
 // A real MIT KDC on loopback, with its configuration, database and keytabs in one temporary directory.
 
 import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { aptInstall } from './install.ts';
 import { freePort } from './ports.ts';
-import { killGroup, run, start, stop } from './process.ts';
+import { ended, killGroup, run, start } from './process.ts';
 import { until } from './wait.ts';
 
 export interface KeytabLogin {
@@ -21,6 +21,7 @@ export class Kdc {
   /** The environment of a program that uses this KDC. */
   readonly env = { KRB5_CONFIG: this.configFile, KRB5_KDC_PROFILE: this.configFile };
   readonly #log = join(this.dir, 'kdc.log');
+  readonly #pidFile = join(this.dir, 'kdc.pid');
   readonly #realms: readonly string[];
   #child: ChildProcess | undefined;
   #files = 0;
@@ -45,7 +46,7 @@ export class Kdc {
 
   /** The first realm is the default. */
   static async start(realms: readonly string[] = ['CORRAL.TEST']): Promise<Kdc> {
-    await aptInstall(['krb5-kdc', 'krb5-admin-server', 'krb5-user']);
+    await aptInstall(['krb5-kdc', 'krb5-admin-server', 'krb5-user', 'procps']);
     const kdc = new Kdc(realms, await freePort());
     for (const realm of realms) await run('kdb5_util', ['-r', realm, 'create', '-s', '-P', 'test'], { env: kdc.env });
     await kdc.restart();
@@ -56,7 +57,14 @@ export class Kdc {
   async restart(...wrapper: string[]): Promise<void> {
     await this.stop();
     writeFileSync(this.#log, '');
-    const [program, ...args] = [...wrapper, 'krb5kdc', '-n', ...this.#realms.flatMap((realm) => ['-r', realm])];
+    const [program, ...args] = [
+      ...wrapper,
+      'krb5kdc',
+      '-n',
+      '-P',
+      this.#pidFile,
+      ...this.#realms.flatMap((realm) => ['-r', realm]),
+    ];
     this.#child = start(program, args, { env: { ...process.env, ...this.env }, stdio: 'ignore' });
     await until(() => readFileSync(this.#log, 'utf8').includes('commencing operation'));
   }
@@ -92,12 +100,13 @@ export class Kdc {
   }
 
   /** Writes a JAAS file with these sections, and returns the system properties that select it and this KDC. */
-  jaas(sections: Readonly<Record<string, KeytabLogin>>): Record<string, string> {
+  jaas(sections: Readonly<Record<string, KeytabLogin>>, options = ''): Record<string, string> {
     const file = this.#newFile('jaas');
     const module =
       'com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true doNotPrompt=true';
     const texts = Object.entries(sections).map(
-      ([name, { keytab, principal }]) => `${name} { ${module} keyTab="${keytab}" principal="${principal}"; };\n`,
+      ([name, { keytab, principal }]) =>
+        `${name} { ${module} ${options} keyTab="${keytab}" principal="${principal}"; };\n`,
     );
     writeFileSync(file, texts.join(''));
     return { 'java.security.auth.login.config': file, 'java.security.krb5.conf': this.configFile };
@@ -109,7 +118,11 @@ export class Kdc {
   }
 
   async stop(): Promise<void> {
-    if (this.#child) await stop(this.#child, 'SIGKILL');
+    const child = this.#child;
+    if (child?.exitCode !== null || child.signalCode !== null) return;
+    // Spare a wrapper, so that it can clean up.
+    process.kill(Number(readFileSync(this.#pidFile, 'utf8')), 'SIGKILL');
+    await ended(child);
   }
 
   async close(): Promise<void> {
@@ -120,4 +133,14 @@ export class Kdc {
   #newFile(extension: string): string {
     return join(this.dir, `${++this.#files}.${extension}`);
   }
+}
+
+/** The newest Kerberos helper of a process. `rss` returns its resident bytes, or 0 after its end. */
+export async function helperOf(parent: number): Promise<{ pid: number; rss: () => number }> {
+  const pid = Number(await run('pgrep', ['--newest', '--parent', String(parent), '--full', 'kerberos.*helper']));
+  const file = `/proc/${pid}/status`;
+  return {
+    pid,
+    rss: () => 1024 * Number(/VmRSS:\s+(\d+)/.exec(existsSync(file) ? readFileSync(file, 'utf8') : '')?.[1] ?? 0),
+  };
 }

@@ -8,11 +8,13 @@ import { fileOf, inWorkspace, isInside, root, workspaceManifest } from './packag
 
 const consoleFiles = inWorkspace('console', 'dist', 'ui');
 const worker = inWorkspace('server', 'dist', 'threads', 'worker.js');
+const kerberosHelper = inWorkspace('kerberos', 'dist', 'helper', 'main.js');
 
 /** Files that the code opens by URL, with their path relative to dist/ of the published package. */
 const addresses = new Map([
   [consoleFiles, '../console/'],
   [worker, './worker.js'],
+  [kerberosHelper, './kerberos-helper.js'],
   [inWorkspace('cli', 'bin', 'corral.js'), '../bin/corral.js'],
 ]);
 
@@ -86,6 +88,7 @@ export async function bundle({ input, sharesClient }, version, folder) {
   await write(input);
   // A worker shares no objects with the main thread, so it gets its own, smaller bundle.
   if (files.has(worker)) await write({ worker });
+  if (files.has(kerberosHelper)) await write({ 'kerberos-helper': kerberosHelper });
   if (files.has(consoleFiles))
     cpSync(consoleFiles, join(folder, 'console'), { recursive: true, filter: (path) => basename(path) !== '.vite' });
   if ('main' in input) cpSync(inWorkspace('cli', 'bin'), join(folder, 'bin'), { recursive: true });

@@ -21,7 +21,7 @@ export const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** In the order of publication: the client comes before the packages that need it. @type {readonly Published[]} */
 export const published = [
-  { name: 'client', entries: ['.', './core', './opentelemetry'], browser: './core', install: '' },
+  { name: 'client', entries: ['.', './core', './kerberos', './opentelemetry'], browser: './core', install: '' },
   { name: 'recipes', entries: ['.'], sharesClient: true, install: '@corral/client ' },
   { name: 'testing', entries: ['.', './portable', './vitest', './node'], sharesClient: true, install: '--save-dev ' },
   { name: 'server', entries: ['.', './authority'], install: '' },
@@ -52,12 +52,13 @@ export const isInside = ({ sharesClient }, specifier) =>
 /**
  * The libraries that these workspaces need, with their ranges.
  * @param {Iterable<string>} workspaces
+ * @param {'dependencies' | 'optionalDependencies'} field
  */
-export function librariesOf(workspaces) {
+export function librariesOf(workspaces, field = 'dependencies') {
   /** @type {Map<string, string>} */
   const libraries = new Map();
   for (const workspace of workspaces)
-    for (const [name, range] of Object.entries(workspaceManifest(workspace).dependencies ?? {})) {
+    for (const [name, range] of Object.entries(workspaceManifest(workspace)[field] ?? {})) {
       if (name.startsWith('@corral/')) continue;
       if ((libraries.get(name) ?? range) !== range)
         throw new Error(`the workspaces ask for ${name} as ${libraries.get(name)} and as ${range}: choose one range`);
@@ -108,6 +109,7 @@ export function manifestOf(row, { version, repository }, workspaces) {
     // Bundlers must not tree-shake an executable.
     sideEffects: own.bin !== undefined,
     dependencies: librariesOf(workspaces),
+    optionalDependencies: librariesOf(workspaces, 'optionalDependencies'),
     peerDependencies: Object.keys(peers).length === 0 ? undefined : peers,
     peerDependenciesMeta: own.peerDependenciesMeta,
     publishConfig: { access: 'public' },

@@ -54,6 +54,11 @@ async function serve(): Promise<number> {
 
 async function main(): Promise<number> {
   if (isServer) return serve();
+  // The single executable has no separate file for this child process.
+  if (argv[0] === '--kerberos-helper' && process.send !== undefined) {
+    await import('@corral/kerberos/helper');
+    return exitCodes.ok;
+  }
   // A closed pipe, as in `corral ls -R / | head`, is not an error.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCodes.ok);

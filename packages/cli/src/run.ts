@@ -173,7 +173,7 @@ function globalOptions(program: Command): void {
     .option('--context <name>', 'use a connection saved with `corral context add`')
     .option(
       '--auth <scheme:id>',
-      'identity of this connection: digest:user:password or sasl:user:password (repeatable)',
+      'identity of this connection: digest:user:password, sasl:user:password or kerberos[:principal[:keytab]] (repeatable)',
       collect,
       [],
     )

@@ -1,5 +1,6 @@
 // The client's side of one exchange, for a client or a connecting member.
 
+import { resolve } from 'node:path';
 import type { KerberosHelper } from './helper-process.ts';
 import type { Credentials, Service, Step } from './messages.ts';
 
@@ -15,7 +16,7 @@ export class Initiator {
 
   constructor(helper: KerberosHelper, credentials: Credentials, service: Service) {
     this.#helper = helper;
-    this.#credentials = credentials;
+    this.#credentials = { ...credentials, keytab: credentials.keytab && resolve(credentials.keytab) };
     this.#service = service;
   }
 

@@ -7,7 +7,7 @@ export interface Credentials {
   readonly ticketCache?: string | undefined;
 }
 
-/** A principal, or `service@host`, which the library resolves as krb5.conf says. */
+/** A principal. If it is host-based, the library derives host and realm from `service/host` as krb5.conf says. */
 export interface Service {
   readonly type: 'principal' | 'hostBased';
   readonly name: string;

@@ -8,7 +8,7 @@ import { ConfigError, loadConfig, readTextFile } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { rows } from './config/sources.ts';
 import { ensembleOptions, replicaOptions } from './host/replica-options.ts';
-import { clientAcceptor, loadClientUsers } from './security/users.ts';
+import { clientAcceptor, loadClientKey, loadClientUsers } from './security/users.ts';
 
 /** Keys of zoo.cfg, and unprefixed system properties such as jute.maxbuffer. */
 export type FlatSettings = Readonly<Record<string, string | number | boolean>>;
@@ -43,6 +43,7 @@ export function coreOptions(
     throw new ConfigError([
       'settings of TLS, of SASL between members and of the audit log need a server with sockets and files',
     ]);
+  if (loadClientKey(config) !== undefined) throw new ConfigError(['Kerberos needs a server with sockets and files']);
   const users = loadClientUsers(config);
   const acceptSasl = clientAcceptor(config, () => users);
   return {

@@ -8,6 +8,7 @@ export { loadConfig } from './aliases.ts';
 export type { Config, LoadedConfig } from './aliases.ts';
 export { lookUpOwnHost, reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config-tools/review.ts';
 export type { ReviewedSetting } from './config-tools/review.ts';
+export { reviewKerberos } from './config-tools/review-kerberos.ts';
 export { dataDirHolder } from './storage/data-lock.ts';
 export type { DataDirHolder } from './storage/data-lock.ts';
 /** Starts a server inside this process. */
@@ -38,7 +39,7 @@ export { LabelIndex } from './storage/label-index.ts';
 export type { ClientLabels } from './storage/label-index.ts';
 /** Helpers for TLS and SASL configuration files. Certificates are created by `@corral/server/authority`. */
 export { warningDays } from './cluster/checks.ts';
-export { javaClientTls } from './security/java-client.ts';
+export { javaClientKerberos, javaClientTls } from './security/java-client.ts';
 export { daysUntil } from './security/security.ts';
 export { readCertificates, readKeyPair } from './security/stores.ts';
 export { ownCredentials } from './security/tls-context.ts';

@@ -1,5 +1,6 @@
-"""kazoo's part of logins.full.test.ts, which describes input and output."""
+"""kazoo's part of logins.full.test.ts, which describes input and output, and of kerberos.full.test.ts."""
 
+import os
 import ssl
 import sys
 
@@ -11,6 +12,9 @@ wrap_socket = ssl.SSLContext.wrap_socket
 
 
 def options(kind, first, second):
+    if kind == "GSSAPI":
+        os.environ["KRB5CCNAME"] = first
+        return {"sasl_options": {"mechanism": "GSSAPI"}}
     if kind == "SASL":
         return {"sasl_options": {"mechanism": "DIGEST-MD5", "username": first, "password": second}}
 
@@ -38,7 +42,8 @@ def owner(zk):
 
 for line in sys.stdin:
     port, *rest = line.rstrip("\n").split("\t")
-    client = KazooClient(f"127.0.0.1:{port}", timeout=40, connection_retry={"max_tries": 1}, **options(*rest))
+    host = "localhost" if rest[0] == "GSSAPI" else "127.0.0.1"
+    client = KazooClient(f"{host}:{port}", timeout=40, connection_retry={"max_tries": 1}, **options(*rest))
     sys.stdout.write(f"=> {owner(client)}\n")
     client.stop()
     client.close()

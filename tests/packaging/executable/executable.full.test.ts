@@ -14,6 +14,7 @@ import { run, start, stop } from '../../harness/process.ts';
 import type { Server } from '../../harness/server.ts';
 import { eventually, until } from '../../harness/wait.ts';
 import { startUntil } from '../background.ts';
+import { expectKerberosLogin } from '../kerberos.ts';
 import { executable, nodeVersion, releaseOfNode, removeScratch, scratch, version } from '../one-file/build.ts';
 
 const dir = scratch();
@@ -37,6 +38,11 @@ async function serving(flags: readonly string[], body: (server: Server) => Promi
 test('prints its version, and the help of the sources', async () => {
   expect(await alone('--version')).toBe(`${version}\n`);
   expect(await alone('--help')).toBe(await run(process.execPath, [corral, '--help']));
+});
+
+test('logs in with Kerberos, and lists the embedded addon', async () => {
+  await expectKerberosLogin(file);
+  expect(await alone('sbom')).toContain('pkg:npm/koffi@');
 });
 
 test('lists Node and its libraries, and no development tool', async () => {

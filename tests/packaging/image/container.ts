@@ -31,7 +31,7 @@ export interface ContainerOptions {
   /** Further volumes that start empty. */
   readonly volumes?: readonly string[];
   /** The content of mounted files, by their paths in the container. */
-  readonly files?: Readonly<Record<string, string>>;
+  readonly files?: Readonly<Record<string, string | Uint8Array>>;
 }
 
 export interface Ran {

@@ -1,9 +1,10 @@
 // The image, with each documented set of variables.
 
-import { readdirSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAuthority, issue, keyStoreOf } from '@corral/server/authority';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { Kdc } from '../../harness/kdc.ts';
 import { run } from '../../harness/process.ts';
 import { eventually } from '../../harness/wait.ts';
 import { executable, isLong, removeScratch, sha256 } from '../one-file/build.ts';
@@ -51,6 +52,28 @@ test('without variables: serves, is healthy, stops in order, and keeps its data'
   expect(hasLog(server.outside('/datalog')), 'the log is in /datalog').toBe(true);
   await healthy(server.start());
   expect((await server.exec(['zkCli.sh', 'get', '/kept'])).output).toMatch(/^value$/m);
+});
+
+test('Kerberos works with a read-only root', async () => {
+  const kdc = await Kdc.start();
+  onTestFinished(() => kdc.close());
+  const key = await kdc.add('zookeeper/localhost');
+  const [jaas] = Object.values(kdc.jaas({ Server: { ...key, keytab: '/conf/keytab' } }));
+  // The container cannot reach the KDC, so its cache must hold the service ticket already.
+  const tickets = await kdc.kinit(await kdc.add('alice'), '-S', key.principal);
+  const mounts = {
+    '/etc/krb5.conf': kdc.configFile,
+    '/conf/keytab': key.keytab,
+    '/conf/jaas': jaas,
+    '/conf/tickets': tickets,
+  };
+  const server = engine.create({
+    files: Object.fromEntries(Object.entries(mounts).map(([inside, file]) => [inside, readFileSync(file)])),
+    env: { JVMFLAGS: '-Djava.security.auth.login.config=/conf/jaas' },
+  });
+  await healthy(server.start());
+  const env = { KRB5CCNAME: '/conf/tickets', CORRAL_AUTH: 'kerberos', TMPDIR: '/data' };
+  expect((await server.exec(['zkCli.sh', '-server', 'localhost', 'whoami'], env)).output).toContain('sasl: alice@');
 });
 
 test('the variables of the official image make an ensemble', async () => {

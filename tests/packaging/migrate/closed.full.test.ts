@@ -28,7 +28,7 @@ if (isLong)
     await secure(move);
     const verify = await move.start();
     await step('the checks of the plan reach the ensemble as the plan did', async () => {
-      const plan = await move.migrate(['plan'], 0, '3. On the machine of', 'asks for Kerberos');
+      const plan = await move.migrate(['plan'], 0, '3. On the machine of', 'whether the JAAS logins');
       const [, printed] = /^ *At the end: .* --wait 5m (.*) --admin/m.exec(plan)!;
       move.reach = printed.replaceAll("'", '').split(' ');
       await move.migrate(['check'], 0, 'may be stopped');

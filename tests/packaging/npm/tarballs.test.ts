@@ -6,6 +6,7 @@ import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { run } from '../../harness/process.ts';
+import { expectKerberosLogin } from '../kerberos.ts';
 import { expectReadmeLock } from './libraries.ts';
 import { emptyProject, expectConsole, npm, read, startDev } from './project.ts';
 import { packages, packed } from './tarballs.ts';
@@ -17,12 +18,13 @@ const belongs = /^(LICENSE|README\.md|package\.json|bin\/corral\.js|dist\/[\w-]+
 
 const [tarball, project] = [packed(), emptyProject()];
 
-test('the command serves the console, and the libraries take a lock', async () => {
+test('the command serves the console and Kerberos, and the libraries take a lock', async () => {
   await npm(project, 'install', ...packages.map(tarball));
   const dev = await startDev(project, join(project, 'node_modules/.bin/corral'));
   onTestFinished(dev.close);
   await expectConsole(dev);
   await expectReadmeLock(project, '@corral/', dev);
+  await expectKerberosLogin(join(project, 'node_modules/.bin/corral'));
 });
 
 describe.each(packages)('@corral/%s', (name) => {

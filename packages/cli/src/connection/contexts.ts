@@ -16,6 +16,8 @@ export interface SavedContext {
   readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
+  /** Logs in with Kerberos; without a keytab, from the ticket cache. */
+  readonly kerberos?: { readonly principal?: string; readonly keytab?: string; readonly servicePrincipal?: string };
   /** TLS configuration: paths of PEM files, or of the properties file of a Java client. */
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly properties?: string };
 }
@@ -63,6 +65,7 @@ const entryTypes: Readonly<Record<keyof SavedContext, JsonType>> = {
   sasl: 'boolean',
   passwordEnv: 'string',
   passwordCommand: 'string',
+  kerberos: 'object',
   tls: 'object',
 };
 
@@ -71,6 +74,7 @@ export function checkedContext(name: string, entry: SavedContext, context: Conte
   return located(`${contextsFile(context)}, context "${name}"`, () => {
     checkKeys(entry, entryTypes, isEntryAnnotation);
     checkKeys(entry.tls ?? {}, { ca: 'string', cert: 'string', key: 'string', properties: 'string' });
+    checkKeys(entry.kerberos ?? {}, { principal: 'string', keytab: 'string', servicePrincipal: 'string' });
     if ((entry.server ?? '').trim() === '') throw new UsageError('"server" is missing or empty');
     return entry;
   });

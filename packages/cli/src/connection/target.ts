@@ -3,6 +3,7 @@
 import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { ClientOptions, DigestMd5Options } from '@corral/client';
+import type { KerberosOptions } from '@corral/client/kerberos';
 import type { Context } from '../lib/context.ts';
 import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
@@ -16,6 +17,7 @@ export interface Target {
   readonly name?: string;
   readonly auth: NonNullable<ClientOptions['auth']>;
   readonly sasl?: DigestMd5Options | undefined;
+  readonly kerberos?: KerberosOptions | undefined;
   readonly tls: ClientOptions['tls'];
   /** Name of the saved connection (`corral context`) that supplied the credentials and certificates. */
   readonly context?: string | undefined;
@@ -44,11 +46,15 @@ export async function resolveTarget(flags: TargetFlags, context: Context, fallba
   const fromEnv = given(context, 'CORRAL_AUTH');
   const identities = [...flags.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
   const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];
+  // A connection has one SASL login, so the first one counts.
+  const logins = auth.filter(({ scheme }) => scheme === 'sasl' || scheme === 'kerberos');
+  const login = logins.at(0);
   return {
     server,
     name: ownName(context.env),
-    auth: auth.filter(({ scheme }) => scheme !== 'sasl'),
-    sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
+    auth: auth.filter((one) => !logins.includes(one)),
+    sasl: login?.scheme === 'sasl' ? loginOf(login.id) : undefined,
+    kerberos: login?.scheme === 'kerberos' ? kerberosOf(login.id, saved) : saved?.kerberos,
     tls: saved === undefined ? undefined : await savedTls(saved, context),
     context: saved?.name,
     serverSource: flags.server === undefined ? serverSource(saved?.name, context) : undefined,
@@ -60,8 +66,14 @@ function serverSource(contextName: string | undefined, context: Context): string
   return given(context, 'CORRAL_SERVER') === undefined ? undefined : 'CORRAL_SERVER';
 }
 
-function loginOf(id: string | undefined): DigestMd5Options | undefined {
-  if (id === undefined) return undefined;
+function kerberosOf(id: string, saved: SavedContext | undefined): KerberosOptions {
+  const parts = /^([^:]+)?(?::(.+))?$/.exec(id);
+  if (parts === null)
+    throw new UsageError('a Kerberos login is kerberos, kerberos:principal or kerberos:principal:keytab');
+  return { principal: parts.at(1), keytab: parts.at(2), servicePrincipal: saved?.kerberos?.servicePrincipal };
+}
+
+function loginOf(id: string): DigestMd5Options {
   const cut = id.indexOf(':');
   if (cut <= 0) throw new UsageError('a SASL login is sasl:user:password');
   return { username: id.slice(0, cut), password: id.slice(cut + 1) };
@@ -82,6 +94,7 @@ async function chosen(
 }
 
 function identity(text: string): { scheme: string; id: string } {
+  if (text === 'kerberos') return { scheme: text, id: '' };
   const cut = text.indexOf(':');
   if (cut <= 0) throw new UsageError(`"${text}" is not an identity: give scheme:id, such as digest:user:password`);
   return { scheme: text.slice(0, cut), id: text.slice(cut + 1) };

@@ -41,13 +41,13 @@ export async function withClient<T>(
   work: (task: Task) => Promise<T>,
   more: Pick<ClientOptions, 'readOnly' | 'maxRequestBytes'> = {},
 ): Promise<T> {
-  const { connect, digestMd5 } = await import('@corral/client');
+  const { connect } = await import('@corral/client');
   // Fail fast: the first connect tries each server only once.
   let retries = 0;
   const briefly: RetryDelay = (attempt) => (attempt <= retries ? attempt * reconnectStepMs : null);
   const retry = lifetime === 'one command' ? { retry: briefly } : {};
   const tls = target.tls === undefined ? {} : { tls: target.tls };
-  const sasl = target.sasl && { sasl: digestMd5(target.sasl) };
+  const sasl = (target.sasl ?? target.kerberos) && (await import('./sasl.ts')).saslOption(target);
   const options = { timeout, auth: target.auth, ...frameLimits, ...tls, ...sasl, ...retry, ...more };
   const client = await connect(target.server, { ...options, ...(target.name && { name: target.name }) });
   retries = reconnectsMax;

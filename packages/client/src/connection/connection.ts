@@ -294,7 +294,7 @@ export class Connection {
     try {
       open.exchange ??= this.#sasl.start(open.target.host);
       const token = await open.exchange.step(challenge);
-      this.#step({ kind: 'saslResponse', link, token });
+      this.#step({ kind: 'saslResponse', link, token, exchange: open.exchange });
     } catch (thrown) {
       const cause = thrown instanceof Error ? thrown : new Error(String(thrown));
       this.#step({ kind: 'saslFailed', link, cause });

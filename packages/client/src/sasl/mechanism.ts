@@ -1,5 +1,4 @@
-// SASL mechanisms. DIGEST-MD5 is built in. Kerberos (GSSAPI) needs a library that is not part of this package; implement
-// this interface with it.
+// The interface of SASL mechanisms. The package has DIGEST-MD5, and GSSAPI in its entry point `kerberos`.
 
 /** SASL mechanism, for the client option `sasl`. */
 export interface SaslMechanism {
@@ -17,4 +16,8 @@ export interface SaslExchange {
    * the server failed to authenticate itself.
    */
   step(challenge: Uint8Array): Uint8Array | null | Promise<Uint8Array | null>;
+  /** True once `step` has returned the last token, in a mechanism whose server confirms that one without a token. */
+  readonly isComplete?: boolean;
+  /** Called when the server refuses the login. With `mayRetry`, the client reconnects instead of closing. */
+  refused?(): { readonly message: string; readonly mayRetry: boolean };
 }

@@ -7,6 +7,7 @@ import { makeError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
 import { deferred } from '../lib/util.ts';
 import type { Deferred } from '../lib/util.ts';
+import type { SaslExchange } from '../sasl/mechanism.ts';
 import { encodeSasl, encodeAuth } from './handshake.ts';
 import type { Credential, AddedCredential } from './handshake.ts';
 import type { EffectQueue } from './session-events.ts';
@@ -16,6 +17,7 @@ export class Authenticator {
   readonly #usesSasl: boolean;
   readonly #effects: EffectQueue;
   #isExchanging = false;
+  #exchange: SaslExchange | undefined;
 
   constructor(credentials: readonly Credential[], usesSasl: boolean, effects: EffectQueue) {
     this.#identities = new Identities(credentials);
@@ -36,6 +38,7 @@ export class Authenticator {
   begin(link: number, now: number): boolean {
     const packets = this.#identities.begin();
     this.#isExchanging = this.#usesSasl;
+    this.#exchange = undefined;
     for (const packet of packets) this.#effects.send(link, packet, now);
     if (this.#usesSasl) this.#effects.add({ kind: 'challenge', link, challenge: new Uint8Array(0) });
     return this.#usesSasl || packets.length > 0;
@@ -69,17 +72,22 @@ export class Authenticator {
 
   /** Handles a SASL reply. Returns the error that closes the client if the login was rejected. */
   challenged(link: number, err: number, reader: JuteReader): ZkError | null {
-    if (err !== 0)
-      return makeError('AuthFailed', { op: 'sasl', message: 'the server refused the login: wrong user or password?' });
-    const { token } = records.saslToken.read(reader);
+    const token = err === 0 ? records.saslToken.read(reader).token : null;
+    if (err === 0 && (token !== null || this.#exchange?.isComplete === true)) {
+      this.#effects.add({ kind: 'challenge', link, challenge: token?.slice() ?? new Uint8Array(0) });
+      return null;
+    }
+    const { message = 'the server refused the login: wrong user or password?', mayRetry = false } =
+      this.#exchange?.refused?.() ?? {};
+    if (err !== 0 && !mayRetry) return makeError('AuthFailed', { op: 'sasl', message });
     // Continuing without SASL would only cause NoAuth errors later.
-    if (token === null) this.#effects.disconnect(link, new Error('the server does not support SASL'));
-    else this.#effects.add({ kind: 'challenge', link, challenge: token.slice() });
+    this.#effects.disconnect(link, new Error(err === 0 ? 'the server does not support SASL' : message));
     return null;
   }
 
   /** Sends the client's SASL token; null ends the exchange. */
-  answer(link: number, token: Uint8Array | null, now: number): void {
+  answer(link: number, token: Uint8Array | null, now: number, exchange?: SaslExchange): void {
+    this.#exchange = exchange;
     if (token === null) this.#isExchanging = false;
     else this.#effects.send(link, encodeSasl(token), now);
   }

@@ -1,5 +1,6 @@
 // The inputs and effects of the session machine.
 
+import type { SaslExchange } from '../sasl/mechanism.ts';
 import type { Call, Cancellation } from '../calls/call.ts';
 import type { WatchEvent, Watcher } from '../calls/watch-registry.ts';
 import type { ZkError } from '../lib/errors.ts';
@@ -29,7 +30,12 @@ export type Input =
   | ({ readonly kind: 'cancel' } & Cancellation)
   | { readonly kind: 'addAuth'; readonly added: AddedCredential }
   /** The SASL response to a `challenge`; null when the exchange is complete. */
-  | { readonly kind: 'saslResponse'; readonly link: number; readonly token: Uint8Array | null }
+  | {
+      readonly kind: 'saslResponse';
+      readonly link: number;
+      readonly token: Uint8Array | null;
+      readonly exchange?: SaslExchange;
+    }
   /** The SASL mechanism threw, for example because the server failed to authenticate. */
   | { readonly kind: 'saslFailed'; readonly link: number; readonly cause: Error }
   /** A probe found a read-write server while the client is connected to a read-only one. */

@@ -106,7 +106,7 @@ export class SessionMachine {
       case 'addAuth':
         return this.#addAuth(input.added, now);
       case 'saslResponse':
-        return this.#saslResponse(input.link, input.token, now);
+        return this.#saslResponse(input, now);
       case 'saslFailed':
         return this.#isExchanging(input.link) ? this.#effects.disconnect(input.link, input.cause) : undefined;
       case 'writableFound':
@@ -257,9 +257,9 @@ export class SessionMachine {
     return this.#selection.phaseOf(link)?.kind === 'authenticating' && this.#auth.isExchanging;
   }
 
-  #saslResponse(link: number, token: Uint8Array | null, now: number): void {
+  #saslResponse({ link, token, exchange }: Extract<Input, { kind: 'saslResponse' }>, now: number): void {
     if (!this.#isExchanging(link)) return;
-    this.#auth.answer(link, token, now);
+    this.#auth.answer(link, token, now, exchange);
     this.#proceed(now);
   }
 

@@ -1,7 +1,7 @@
 // All inputs and effects of the core. The server implements the effects with sockets and files, and the simulator with
 // models. The core never waits for an effect: the result of a disk operation arrives as a later input.
 
-import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
+import type { DeferredSaslStep, DeferredToken, EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
 import type { Tuning } from './options.ts';
@@ -133,7 +133,12 @@ export type Limit = 'handshakes' | 'failures' | 'budget' | 'wait' | 'largeReques
 export type Note =
   | { readonly kind: 'sessionExpired'; readonly session: SessionId }
   | { readonly kind: 'sessionMoved'; readonly session: SessionId; readonly address: string }
-  | { readonly kind: 'authFailed'; readonly scheme: string; readonly address: string }
+  | {
+      readonly kind: 'authFailed';
+      readonly scheme: string;
+      readonly address: string;
+      readonly reason?: string | undefined;
+    }
   | { readonly kind: 'throttled'; readonly limit: Limit; readonly address: string }
   | { readonly kind: 'softQuotaExceeded'; readonly path: string }
   | EnsembleNote;
@@ -203,6 +208,8 @@ export type Input =
   | (Moment & { readonly kind: 'answered'; readonly connection: number; readonly answers: CachedAnswers })
   /** `wasCutOff`: a client thread closed the connection for holding too much memory. */
   | (Moment & { readonly kind: 'closed'; readonly connection: number; readonly wasCutOff?: boolean })
+  /** The result for a token that `SaslAcceptor.defer` has taken. */
+  | (Moment & { readonly kind: 'saslAnswered'; readonly request: DeferredToken; readonly step: DeferredSaslStep })
   | (Moment & { readonly kind: 'turn' })
   /** Timer input, which the host sends at least once per tickTime. */
   | (Moment & { readonly kind: 'tick' })

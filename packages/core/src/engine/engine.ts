@@ -97,6 +97,8 @@ export abstract class Engine {
         return this.pipeline.connections.drained(input);
       case 'answered':
         return this.pipeline.cachedReads.answered(input.connection, input.answers);
+      case 'saslAnswered':
+        return this.pipeline.connections.saslAnswered(input);
       case 'tick':
         return this.tick();
       case 'tune':

@@ -61,11 +61,10 @@ class Library {
   /** Like `call`, in the thread pool. Its messages are less detailed, because the library keeps details per thread. */
   async callInPool(name: Name, ...args: unknown[]): Promise<boolean> {
     const minor = [0];
-    const major = await new Promise<number>((resolve, reject) =>
-      this.#gss(name).async(minor, ...args, (error: Error | null, status: number) =>
-        error ? reject(error) : resolve(status),
-      ),
-    );
+    const major = await new Promise<number>((resolve, reject) => {
+      const done = (error: Error | null, status: number): void => (error ? reject(error) : resolve(status));
+      this.#gss(name).async(minor, ...args, done);
+    });
     return this.#check(major, minor[0]);
   }
 

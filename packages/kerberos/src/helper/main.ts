@@ -1,8 +1,8 @@
 // The helper process: answers the calls of its parent, and ends with it.
 
-import { lookup, lookupService } from 'node:dns/promises';
 import type { Calls, Credentials, Reply, Request, Service, Step } from '../messages.ts';
 import { withAdvice } from './advice.ts';
+import { canonicalHost } from './canonical-hosts.ts';
 import { accept, initiate, next } from './exchanges.ts';
 import { checkKeytab } from './security-context.ts';
 import { forgetTickets } from './tickets.ts';
@@ -24,22 +24,6 @@ async function initiateInTime(credentials: Credentials, service: Service): Promi
     throw new Error(`${login} failed: ${(cause as Error).message}`, { cause });
   } finally {
     clearTimeout(timer);
-  }
-}
-
-/** The last known names, for a DNS outage. */
-const canonicalHosts = new Map<string, string>();
-
-async function canonicalHost(host: string): Promise<string> {
-  try {
-    const { address } = await lookup(host);
-    const { hostname } = await lookupService(address, 0);
-    // As in Java, a reverse name counts only if it resolves back to the address.
-    const isConfirmed = (await lookup(hostname, { all: true })).some((found) => found.address === address);
-    canonicalHosts.set(host, isConfirmed ? hostname : host);
-    return canonicalHosts.get(host)!;
-  } catch {
-    return canonicalHosts.get(host) ?? host;
   }
 }
 

@@ -101,7 +101,8 @@ export class SecurityContext {
 
   #import({ type, name: text }: Service): unknown {
     const name = this.#newName();
-    this.#gss.call('import_name', input(Buffer.from(text)), this.#gss.nameTypes[type], name);
+    const written = type === 'hostBased' ? text.replace('/', '@') : text;
+    this.#gss.call('import_name', input(Buffer.from(written)), this.#gss.nameTypes[type], name);
     return name[0];
   }
 

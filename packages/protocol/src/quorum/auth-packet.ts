@@ -3,7 +3,7 @@
 import { ProtocolError } from '../base/errors.ts';
 import { JuteReader } from '../jute/reader.ts';
 import { JuteWriter } from '../jute/writer.ts';
-import { saslTokenBytesMax } from '../sasl/digest-md5.ts';
+import { gssapiTokenBytesMax } from '../sasl/acceptor.ts';
 
 const magic = 0x5f2435013501edccn;
 const headBytes = 16;
@@ -28,8 +28,8 @@ export function parseAuthPacket(bytes: Uint8Array): AuthPacket | undefined {
   const head = new JuteReader(bytes, 8, headBytes);
   const status = head.int();
   const length = head.int();
-  if (length < -1 || length > saslTokenBytesMax)
-    throw new ProtocolError(`the peer sent a SASL token of ${length} bytes; the limit is ${saslTokenBytesMax}`);
+  if (length < -1 || length > gssapiTokenBytesMax)
+    throw new ProtocolError(`the peer sent a SASL token of ${length} bytes; the limit is ${gssapiTokenBytesMax}`);
   const consumed = headBytes + Math.max(0, length);
   return bytes.length < consumed ? undefined : { status, token: bytes.subarray(headBytes, consumed), consumed };
 }

@@ -1,7 +1,7 @@
 // Maps a configuration entry to its row in the settings table, or explains why it has none.
 
 import { ignoredKeys } from './settings-ignored.ts';
-import { auditSettings, saslSettings, tlsSettings } from './settings-security.ts';
+import { auditSettings, kerberosSettings, saslSettings, tlsSettings } from './settings-security.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { Setting } from './setting.ts';
@@ -22,7 +22,9 @@ export const byKey = new Map(rows.map(([name, row]) => [row.key, name]));
 
 /** Security keys. A misspelling of one fails startup, so that the server never runs without the protection. */
 const securityKeys = new Set(
-  Object.values({ ...tlsSettings, ...saslSettings, ...auditSettings }).map(({ key }) => key),
+  Object.entries({ ...tlsSettings, ...saslSettings, ...auditSettings })
+    .filter(([name]) => !Object.hasOwn(kerberosSettings, name))
+    .map(([, { key }]) => key),
 );
 
 /** Matches any key in the TLS namespaces, including keys that newer ZooKeeper versions add. */

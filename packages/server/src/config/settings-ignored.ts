@@ -112,8 +112,9 @@ export const ignoredKeys: readonly IgnoredKey[] = [
     `disableAutoWatchReset request.timeout client.secure sasl.client sasl.client.* sasl.clientconfig
      server.realm server.principal ssl.client.enable`,
   ),
-  ...group('property', 'Corral has no Kerberos', 'kerberos.* kinit requireKerberosConfig security.auth_to_local'),
-  ...group('cfg', 'Corral has no Kerberos', 'quorum.auth.kerberos.servicePrincipal'),
+  ...group('property', 'not one of the Kerberos settings that Corral reads', 'kerberos.*'),
+  ...group('property', 'Corral runs the kinit on the PATH', 'kinit'),
+  ...group('property', 'Corral checks every Kerberos keytab at startup', 'requireKerberosConfig'),
   ...group('property', 'Corral has no EnsembleAuthenticationProvider', 'ensembleAuthName'),
   ...group(
     'property',

@@ -212,6 +212,53 @@ const pathOrUrl: Kind<string> = {
 
 const userName: Kind<readonly string[]> = { ...text, parse: (name) => ({ value: name === '' ? [] : [name] }) };
 
+/** ZooKeeper compares the value with "true". Reading TRUE as true would change the names that ACLs must match. */
+const lowerCaseBoolean: Kind<boolean> = {
+  ...boolean,
+  expects: 'true or false, in lower case',
+  parse: (value) => (value === value.toLowerCase() ? boolean.parse(value) : undefined),
+};
+
+export const kerberosSettings = {
+  krb5File: plain('java.security.krb5.conf', path, undefined, 'Kerberos configuration file.', {
+    fallbackText: 'KRB5_CONFIG, or /etc/krb5.conf',
+  }),
+  authToLocal: property(
+    'security.auth_to_local',
+    text,
+    'DEFAULT',
+    'Rules that map Kerberos principals to short names.',
+  ),
+  kerberosRemovesHost: property(
+    'kerberos.removeHostFromPrincipal',
+    lowerCaseBoolean,
+    false,
+    'Omit /host from the sasl id of a Kerberos client.',
+  ),
+  kerberosRemovesRealm: property(
+    'kerberos.removeRealmFromPrincipal',
+    lowerCaseBoolean,
+    false,
+    'Omit @REALM from the sasl id of a Kerberos client.',
+  ),
+  kerberosCanonicalizes: ensemble(
+    property(
+      'kerberos.canonicalizeHostNames',
+      boolean,
+      false,
+      'The principals of members have the canonical DNS names of the server.N hosts.',
+    ),
+  ),
+  quorumServicePrincipal: ensemble(
+    cfg(
+      'quorum.auth.kerberos.servicePrincipal',
+      text,
+      'zkquorum/localhost',
+      'Kerberos principal of the other members; _HOST is the host of their server.N line.',
+    ),
+  ),
+};
+
 export const saslSettings = {
   sessionPasswords: property(
     'session.passwords',
@@ -230,7 +277,7 @@ export const saslSettings = {
     'java.security.auth.login.config',
     pathOrUrl,
     undefined,
-    'JAAS file with users and passwords for DIGEST-MD5.',
+    'JAAS file with users and passwords for DIGEST-MD5, or with Kerberos logins.',
   ),
   saslSection: property('sasl.serverconfig', text, undefined, 'JAAS section with the client users.', {
     fallbackText: 'Server',
@@ -279,6 +326,7 @@ export const saslSettings = {
   quorumServerSection: ensemble(
     cfg('quorum.auth.server.saslLoginContext', text, 'QuorumServer', 'JAAS section with the users of members.'),
   ),
+  ...kerberosSettings,
 };
 
 export const auditSettings = {

@@ -93,6 +93,7 @@ export class CorralServer {
     );
     let server: CorralServer | undefined;
     try {
+      await security.checkKerberos();
       server = new CorralServer(loaded, logger, unlock, held, security);
       if (loaded.isNewId) writeMyId(config);
       await server.#open(beforeServing);
@@ -106,6 +107,7 @@ export class CorralServer {
         await server.#telemetry.stop();
         await Promise.all(server.#admin.map((admin) => admin.close()));
       }
+      security.close();
       unlock();
       throw error;
     }
@@ -160,6 +162,7 @@ export class CorralServer {
       ...timingParts(this, metrics),
     };
     this.host = new EngineHost(parts, restored);
+    security.clientLogins.answer = (request, step) => this.host.step({ kind: 'saslAnswered', request, step });
     this.#listener = clientPort(this, threads, security.clientTls, logger);
     this.facts = new HostStatus(
       loaded,
@@ -299,6 +302,7 @@ export class CorralServer {
     this.host.stop();
     this.#listener.destroyAll();
     await this.#labels.stop();
+    this.#security.close();
     await Promise.all(this.#admin.map((server) => server.close()));
     if (this.#failure === undefined) await this.#closeLog();
     this.#audit?.record({ operation: 'serverStop', code: undefined });

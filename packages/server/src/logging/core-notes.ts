@@ -38,10 +38,18 @@ export function reporterOf(logger: Logger): (note: Note) => void {
       case 'sessionMoved':
         return logger.debug({ session: formatSessionId(note.session), address: note.address }, 'session moved here');
       case 'authFailed':
-        return refusals.write(performance.now(), note.address, 'warn', 'authentication failed', {
-          scheme: note.scheme,
-          address: note.address,
-        });
+        return refusals.write(
+          performance.now(),
+          note.address,
+          'warn',
+          'authentication failed',
+          {
+            scheme: note.scheme,
+            address: note.address,
+            ...(note.reason !== undefined && { reason: note.reason }),
+          },
+          note.reason === undefined ? 1 : 5,
+        );
       case 'throttled':
         return throttled.write(performance.now(), `${note.limit} ${note.address}`, 'warn', limitTexts[note.limit], {
           address: note.address,

@@ -5,7 +5,6 @@ import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import type { PeerAddress, PeerPort } from '@corral/core';
 import { isAuthPacket } from '@corral/protocol';
-import type { DigestLogin } from '@corral/protocol';
 import type { MemberLogins } from '../security/users.ts';
 import { dialFailure, dialHost } from './dial-host.ts';
 import { Handshakes } from './handshakes.ts';
@@ -89,7 +88,7 @@ function whenClosed(socket: Socket, task: () => void): void {
 function mismatchIn(bytes: Uint8Array, readsBefore: number): string | undefined {
   if (readsBefore === 0 && startsTls(bytes))
     return 'the peer uses TLS, which needs portUnification or sslQuorum on this server';
-  return isAuthPacket(bytes.subarray(-16)) === true
+  return isAuthPacket(bytes) === true || isAuthPacket(bytes.subarray(-16)) === true
     ? 'the peer uses SASL, which needs quorum.auth.enableSasl on this server'
     : undefined;
 }
@@ -239,7 +238,7 @@ export class PeerNetwork {
     const { tls, logins, known } = this.#options;
     const socket =
       tls === undefined ? raw : (await acceptTls(raw, tls, { isUnified: tls.isUnified, hosts: known.hosts })).socket;
-    return { socket, rest: logins === undefined ? noBytes : await acceptSasl(socket, port, logins()) };
+    return { socket, rest: logins === undefined ? noBytes : await acceptSasl(socket, port, logins(), known.hosts) };
   }
 
   #openInbound(port: PeerPort, socket: Socket, reads: Reads): boolean {
@@ -283,8 +282,8 @@ export class PeerNetwork {
         isSettled = true;
         for (const other of sockets) if (other !== socket) other.destroy();
         const connection = this.#register(secured?.socket ?? socket, reads);
-        const login = port === 'election' ? logins?.().own : undefined;
-        if (login !== undefined) return this.#authenticateElection(connection, reads, dial, login);
+        if (port === 'election' && logins?.().own !== undefined)
+          return this.#authenticateElection(connection, reads, dial, host);
         this.#events.opened(connection, port, dial);
         if (secured !== undefined) reads.continueWith(secured);
       };
@@ -306,15 +305,17 @@ export class PeerNetwork {
   async #secureOutbound(port: PeerPort, raw: Socket, host: string): Promise<Secured> {
     const { tls, logins } = this.#options;
     const socket = tls?.dials === true ? await dialTls(raw, tls, host) : raw;
-    const login = port === 'quorum' ? logins?.().own : undefined;
-    return { socket, rest: login === undefined ? noBytes : await dialSasl(socket, login) };
+    return {
+      socket,
+      rest: port === 'quorum' && logins !== undefined ? await dialSasl(socket, logins(), host) : noBytes,
+    };
   }
 
-  #authenticateElection(connection: PeerConnection, reads: Reads, dial: number, login: DigestLogin): void {
+  #authenticateElection(connection: PeerConnection, reads: Reads, dial: number, host: string): void {
     const { socket } = connection;
     // The core closes a duplicate connection immediately. Do not report that as a failed handshake.
     if (!connection.holdAfterGreeting(() => this.#events.opened(connection, 'election', dial))) return;
-    this.handshakes.run(socket, dialSasl(socket, login), (rest) => {
+    this.handshakes.run(socket, dialSasl(socket, this.#options.logins!(), host), (rest) => {
       connection.release();
       if (!socket.destroyed) reads.continueWith({ socket, rest });
     });

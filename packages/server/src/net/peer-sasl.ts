@@ -3,16 +3,19 @@
 
 import type { Socket } from 'node:net';
 import type { PeerPort } from '@corral/core';
+import type { Initiator } from '@corral/kerberos';
 import {
   authPacket,
   authStatus,
   digestInitiator,
+  gssapiTokenBytesMax,
   isAuthPacket,
   parseAuthPacket,
   parseInitialMessage,
   saslServices,
 } from '@corral/protocol';
 import type { DigestLogin } from '@corral/protocol';
+import { startsKerberos } from '../security/kerberos/kerberos.ts';
 import { acceptorFor, newNonce } from '../security/users.ts';
 import type { MemberLogins } from '../security/users.ts';
 import { NothingSent } from './tls.ts';
@@ -20,6 +23,7 @@ import { NothingSent } from './tls.ts';
 /** A peer without SASL may send nothing after its initial message. If SASL is optional, it is admitted after this time. */
 const peekMs = 2000;
 const noBytes = new Uint8Array(0);
+const noKerberos = { reason: 'the peer uses Kerberos, but this server expects DIGEST-MD5 from members' };
 
 /** Buffers the first bytes of a connection. Each parser limits the length that it waits for. */
 class HandshakeReader {
@@ -40,6 +44,8 @@ class HandshakeReader {
   readonly #received = (bytes: Buffer): void => {
     this.#bytes = Buffer.concat([this.#bytes, bytes]);
     this.#isSilent = false;
+    // No parser runs while Kerberos verifies a token, so the buffer needs its own limit.
+    if (this.#bytes.length > 2 * gssapiTokenBytesMax) this.#socket.pause();
     this.#wake();
   };
 
@@ -49,6 +55,7 @@ class HandshakeReader {
     for (;;) {
       const parsed = parse(this.#bytes);
       if (parsed !== undefined || this.#socket.destroyed || timeout?.aborted === true) return parsed;
+      this.#socket.resume();
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
   }
@@ -72,28 +79,54 @@ class HandshakeReader {
 }
 
 /** Authenticates a connecting member. Resolves to the protocol bytes read along with SASL; rejects on failure. */
-export async function acceptSasl(socket: Socket, port: PeerPort, logins: MemberLogins): Promise<Uint8Array> {
+export async function acceptSasl(
+  socket: Socket,
+  port: PeerPort,
+  logins: MemberLogins,
+  hosts: Iterable<string>,
+): Promise<Uint8Array> {
   const reader = new HandshakeReader(socket, 'listener');
   const initialMessage =
     port === 'election' ? await reader.take((bytes) => parseInitialMessage(bytes, 0, bytes.length)) : undefined;
   if (logins.isRequired || (await reader.peek(isAuthPacket, initialMessage && AbortSignal.timeout(peekMs))) === true) {
-    const answer = acceptorFor(saslServices.quorum, () => logins.users);
+    const answer =
+      logins.key !== undefined
+        ? logins.kerberos.memberAcceptor(logins.key, hosts)
+        : acceptorFor(saslServices.quorum, () => logins.users);
     for (let isAuthenticated = false; !isAuthenticated;) {
-      const step = answer((await reader.take(parseAuthPacket)).token);
-      if (step.kind === 'failed') {
+      const { token } = await reader.take(parseAuthPacket);
+      const step = logins.key === undefined && startsKerberos(token) ? noKerberos : await answer(token);
+      if (!('token' in step)) {
         socket.write(authPacket(authStatus.error, noBytes));
-        throw new Error("the peer's SASL user or password is wrong");
+        throw new Error('reason' in step ? step.reason : "the peer's SASL user or password is wrong");
       }
       isAuthenticated = step.kind === 'proven';
-      socket.write(authPacket(isAuthenticated ? authStatus.success : authStatus.inProgress, step.token));
+      socket.write(authPacket(isAuthenticated ? authStatus.success : authStatus.inProgress, step.token ?? noBytes));
     }
   }
   return Buffer.concat([initialMessage?.bytes ?? noBytes, reader.finish()]);
 }
 
-/** The client side of `acceptSasl`. A success status counts only if the peer proves that it knows the password. */
-export async function dialSasl(socket: Socket, login: DigestLogin): Promise<Uint8Array> {
+/** The client side of `acceptSasl`. A success status counts only after the peer has authenticated itself. */
+export async function dialSasl(socket: Socket, { own, kerberos }: MemberLogins, host: string): Promise<Uint8Array> {
+  if (own === undefined) return noBytes;
   const reader = new HandshakeReader(socket, 'caller');
+  if ('password' in own) await dialDigest(socket, reader, own);
+  else await dialKerberos(socket, reader, kerberos.initiator(own, await kerberos.memberPrincipal(host)));
+  return reader.finish();
+}
+
+async function dialKerberos(socket: Socket, reader: HandshakeReader, initiator: Initiator): Promise<void> {
+  for (let token = await initiator.step(noBytes); token !== null;) {
+    socket.write(authPacket(authStatus.inProgress, token));
+    const packet = await reader.take(parseAuthPacket);
+    if (packet.status !== (initiator.isComplete ? authStatus.success : authStatus.inProgress))
+      throw new Error(initiator.refused().message);
+    token = await initiator.step(packet.token);
+  }
+}
+
+async function dialDigest(socket: Socket, reader: HandshakeReader, login: DigestLogin): Promise<void> {
   const answer = digestInitiator(login, saslServices.quorum.uri, newNonce());
   for (let token = answer(noBytes); token !== null;) {
     socket.write(authPacket(authStatus.inProgress, token));
@@ -102,5 +135,4 @@ export async function dialSasl(socket: Socket, login: DigestLogin): Promise<Uint
       throw new Error('the peer rejected the SASL user or password of this server');
     token = answer(packet.token);
   }
-  return reader.finish();
 }

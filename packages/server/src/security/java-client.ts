@@ -1,12 +1,13 @@
-// The TLS properties of a Java client. They have the names of the server's settings, and pass the same checks.
+// The TLS and Kerberos properties of a Java client. Most have the names of the server's settings, and pass the same checks.
 
 import type { ConnectionOptions } from 'node:tls';
 import { quote } from '../config/draft.ts';
-import { boolean } from '../config/value-types.ts';
+import { Secret, boolean } from '../config/value-types.ts';
 import { ConfigError, parseSettings } from '../config/load.ts';
 import { bareKey, meaningOf } from '../config/names.ts';
 import { PropertySyntaxError, parseProperties } from '../config/properties.ts';
-import { tlsSettingsOf } from '../config/settings-security.ts';
+import { saslSettings, tlsSettingsOf } from '../config/settings-security.ts';
+import { readSection } from './jaas-section.ts';
 import { clientOptionsOf } from './tls-context.ts';
 
 const secureKey = 'zookeeper.client.secure';
@@ -27,6 +28,25 @@ export function javaClientTls(text: string): ConnectionOptions | undefined {
   const settings = tlsSettingsOf(parseSettings(entries), 'ssl');
   if (settings.crl && settings.crlFile === undefined) throw new ConfigError(['ssl.crl=true: needs ssl.crl.location']);
   return clientOptionsOf(settings);
+}
+
+/** The Kerberos login that these properties select in a JAAS file; undefined if there is none. Throws ConfigError. */
+export function javaClientKerberos(
+  text: string,
+):
+  | Partial<Record<'principal' | 'keytab' | 'ticketCache' | 'servicePrincipal' | 'configFile', string | undefined>>
+  | undefined {
+  const properties = new Map([...propertiesOf(text)].filter(([, value]) => value !== ''));
+  const location = properties.get('java.security.auth.login.config');
+  if (location === undefined || properties.get('zookeeper.sasl.client')?.toLowerCase() === 'false') return undefined;
+  const jaasFile = saslSettings.jaasFile.kind.parse(location)?.value;
+  const jaasProperties = Object.fromEntries([...properties].map(([key, value]) => [key, new Secret(value)]));
+  const login = readSection({ jaasFile, jaasProperties }, properties.get('zookeeper.sasl.clientconfig') ?? 'Client');
+  const service = properties.get('zookeeper.sasl.client.username') ?? 'zookeeper';
+  const servicePrincipal = properties.get('zookeeper.server.principal') ?? `${service}/_HOST`;
+  return (
+    login?.kerberos && { ...login.kerberos, servicePrincipal, configFile: properties.get('java.security.krb5.conf') }
+  );
 }
 
 function propertiesOf(text: string): ReadonlyMap<string, string> {

@@ -1,6 +1,7 @@
 // Holds the keys, certificates and users of a server. They are loaded at startup and reloaded when their files change.
 
-import { systemNames } from '@corral/protocol';
+import type { Credentials } from '@corral/kerberos';
+import { saslServices, systemNames } from '@corral/protocol';
 import type { Member, SaslAcceptor } from '@corral/protocol';
 import { warningDays } from '../cluster/checks.ts';
 import { isLoopback } from '../util/addresses.ts';
@@ -9,10 +10,13 @@ import type { Config, LoadedConfig } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
 import type { Logger } from '../logging/logger.ts';
+import { ClientLogins } from './kerberos/client-logins.ts';
+import { Kerberos } from './kerberos/kerberos.ts';
+import { userMapper } from './kerberos/principals.ts';
 import { certificateProblems, namesToLookUp } from './member-certificates.ts';
 import { describeExpiry, loadTlsContext, skippedProtocols, storeNames } from './tls-context.ts';
 import type { Expiry, Tls, TlsContext } from './tls-context.ts';
-import { clientAcceptor, loadClientUsers, loadMemberLogins } from './users.ts';
+import { acceptorFor, clientAcceptor, loadClientKey, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
 import { WatchedFiles } from './watched-files.ts';
 import { subjectOf } from './x509.ts';
@@ -24,6 +28,11 @@ export const daysUntil = (at: number, now: number): number => Math.floor((at - n
 
 type SecurityConfig = Pick<LoadedConfig, 'config' | 'ensemble'>;
 
+function loadClients(config: Config) {
+  const key = loadClientKey(config);
+  return { users: loadClientUsers(config), kerberos: key && { key, userOf: userMapper(config) } };
+}
+
 export class Security {
   readonly clientTls: Tls | undefined;
   readonly memberTls: Tls | undefined;
@@ -33,6 +42,9 @@ export class Security {
   /** The names of the users that clients can log in as by SASL. */
   readonly userNames: () => Iterable<string>;
   readonly memberLogins: (() => MemberLogins) | undefined;
+  readonly clientLogins = new ClientLogins();
+  readonly #kerberos: Kerberos;
+  readonly #clients: WatchedFiles<ReturnType<typeof loadClients>>;
   readonly #loaded: SecurityConfig;
   readonly #watched: Pick<WatchedFiles<unknown>, 'poll' | 'problem'>[] = [];
   readonly #contexts = new Map<TlsSettings['prefix'], WatchedFiles<TlsContext>>();
@@ -49,13 +61,42 @@ export class Security {
       if (hasAdminTls(config))
         this.adminTls = { ...tls, clientAuth: config.adminNeedClientAuth ? 'need' : 'none', verifiesCallers: false };
     }
-    const users = this.#watch('users', [config.jaasFile, config.usersFile], () => loadClientUsers(config));
-    this.userNames = () => users.value?.keys() ?? [];
-    this.acceptSasl = clientAcceptor(config, () => users.value);
+    this.#kerberos = new Kerberos(loaded);
+    const clients = (this.#clients = this.#watch('users', [config.jaasFile, config.usersFile], () =>
+      loadClients(config),
+    ));
+    this.userNames = () => clients.value.users?.keys() ?? [];
+    if (clients.value.kerberos !== undefined || clientAcceptor(config, () => clients.value.users) !== undefined)
+      this.acceptSasl = () => this.#clientExchange();
     if (ensemble !== undefined && config.quorumSasl) {
       const logins = this.#watch('logins of members', [config.jaasFile], () => loadMemberLogins(config));
-      this.memberLogins = () => logins.value;
+      this.memberLogins = () => ({ ...logins.value, kerberos: this.#kerberos });
     }
+  }
+
+  #clientExchange(): SaslAcceptor {
+    const { users, kerberos } = this.#clients.value;
+    const digest = acceptorFor(saslServices.clients, () => this.#clients.value.users);
+    if (kerberos === undefined) return digest;
+    return this.clientLogins.acceptor(this.#kerberos.acceptor(kerberos.key, kerberos.userOf), users && digest);
+  }
+
+  /** The JAAS sections that use Kerberos. */
+  get kerberosLogins(): Readonly<Record<'server' | 'quorumServer' | 'quorumLearner', Credentials | undefined>> {
+    const { key, own } = this.memberLogins?.() ?? {};
+    const quorumLearner = own === undefined || 'password' in own ? undefined : own;
+    return { server: this.#clients.value.kerberos?.key, quorumServer: key, quorumLearner };
+  }
+
+  /** Starts the Kerberos helper if it is needed. Throws ConfigError if the library or a key is missing. */
+  async checkKerberos(): Promise<void> {
+    for (const login of Object.values(this.kerberosLogins)) if (login !== undefined) await this.#kerberos.check(login);
+  }
+
+  /** Ends the Kerberos helper, and drops the logins in progress. */
+  close(): void {
+    this.clientLogins.answer = () => undefined;
+    this.#kerberos.close();
   }
 
   #watch<T>(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T): WatchedFiles<T> {

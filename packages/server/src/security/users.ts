@@ -1,14 +1,16 @@
-// Loads the SASL DIGEST-MD5 users of clients and of members.
+// Loads the SASL users and Kerberos logins of clients and of members.
 
 import { randomBytes } from 'node:crypto';
+import type { Credentials } from '@corral/kerberos';
 import { digestAcceptor, digestSecret, saslServices } from '@corral/protocol';
 import type { DigestLogin, SaslAcceptor, SaslService } from '@corral/protocol';
 import { requiredSchemes } from '../config/check-security.ts';
 import type { ImageLogin } from '../config/image-logins.ts';
-import { expand } from '../config/jaas-properties.ts';
 import type { Config } from '../config/load.ts';
 import { isGarbled, notUtf8, splitLines } from '../text.ts';
-import { parseJaas } from './jaas.ts';
+import { neededSection, readSection, serviceKeyOf } from './jaas-section.ts';
+import type { Section } from './jaas-section.ts';
+import type { Kerberos } from './kerberos/kerberos.ts';
 import { readSecurityText, unusable } from './watched-files.ts';
 
 /** The DIGEST-MD5 password hash of each SASL user, by name. */
@@ -17,11 +19,12 @@ export type Users = ReadonlyMap<string, Uint8Array>;
 export interface MemberLogins {
   readonly users: Users;
   /** This member's login for outgoing connections; undefined if it does not authenticate. */
-  readonly own: DigestLogin | undefined;
+  readonly own: DigestLogin | Credentials | undefined;
+  /** If set, incoming connections use Kerberos with this key, instead of `users`. */
+  readonly key?: Credentials | undefined;
+  readonly kerberos: Kerberos;
   readonly isRequired: boolean;
 }
-
-type Options = ReadonlyMap<string, string>;
 
 const { realm } = saslServices.clients;
 
@@ -41,14 +44,14 @@ export function clientAcceptor(config: Config, users: () => Users | undefined): 
   );
 }
 
-/** Loads the SASL users of clients; undefined if client SASL is not configured. Throws ConfigError. */
+/** Loads the DIGEST-MD5 users of clients; undefined if that mechanism is not configured. Throws ConfigError. */
 export function loadClientUsers(config: Config): Users | undefined {
   const { jaasFile, saslSection, usersFile, saslSuperPassword, imageLogins } = config;
   const sources: Users[] = [];
   if (imageLogins?.clients.length) sources.push(usersOf(imageLogins.clients, saslServices.clients));
   if (jaasFile !== undefined) {
-    const options = saslSection === undefined ? sectionOf(config, 'Server') : neededSection(config, saslSection);
-    if (options !== undefined) sources.push(usersIn(options, saslServices.clients));
+    const section = saslSection === undefined ? readSection(config, 'Server') : neededSection(config, saslSection);
+    if (section !== undefined && section.kerberos === undefined) sources.push(usersIn(section, saslServices.clients));
   }
   if (usersFile !== undefined) sources.push(readUsersFile(usersFile));
   if (saslSuperPassword !== undefined) {
@@ -59,8 +62,12 @@ export function loadClientUsers(config: Config): Users | undefined {
   return sources.length === 0 ? undefined : new Map(sources.flatMap((users) => [...users]));
 }
 
+/** The key for clients that use Kerberos; undefined if that mechanism is not configured. Throws ConfigError. */
+export const loadClientKey = (config: Config): Credentials | undefined =>
+  serviceKeyOf(config, config.saslSection ?? 'Server');
+
 /** Loads the quorum SASL users and this member's own login. Throws ConfigError. */
-export function loadMemberLogins(config: Config): MemberLogins {
+export function loadMemberLogins(config: Config): Omit<MemberLogins, 'kerberos'> {
   const members = config.imageLogins?.members;
   if (members !== undefined) {
     const own = config.quorumSaslDials ? revealed(members.own) : undefined;
@@ -68,14 +75,16 @@ export function loadMemberLogins(config: Config): MemberLogins {
   }
   const file = config.jaasFile!;
   const users = usersIn(neededSection(config, config.quorumServerSection), saslServices.quorum);
-  if (users.size === 0)
+  const key = serviceKeyOf(config, config.quorumServerSection);
+  if (users.size === 0 && key === undefined)
     throw unusable(file, `the section ${config.quorumServerSection} needs user_<name>="<password>"`);
-  if (!config.quorumSaslDials) return { users, own: undefined, isRequired: false };
-  const options = neededSection(config, config.quorumLearnerSection);
-  const [username, password] = [options.get('username'), options.get('password')];
+  if (!config.quorumSaslDials) return { users, key, own: undefined, isRequired: false };
+  const { passwords, kerberos } = neededSection(config, config.quorumLearnerSection);
+  if (kerberos !== undefined) return { users, key, own: kerberos, isRequired: config.quorumSaslRequired };
+  const [username, password] = [passwords.get('username'), passwords.get('password')];
   if (username === undefined || password === undefined)
     throw unusable(file, `the section ${config.quorumLearnerSection} needs username and password`);
-  return { users, own: { username, password }, isRequired: config.quorumSaslRequired };
+  return { users, key, own: { username, password }, isRequired: config.quorumSaslRequired };
 }
 
 const revealed = ({ username, password }: ImageLogin): DigestLogin => ({ username, password: password.reveal() });
@@ -83,40 +92,9 @@ const revealed = ({ username, password }: ImageLogin): DigestLogin => ({ usernam
 const usersOf = (logins: readonly ImageLogin[], service: SaslService): Users =>
   new Map(logins.map((login) => [login.username, digestSecret(revealed(login), service.realm)]));
 
-function sectionOf({ jaasFile: file = '', jaasProperties }: Config, section: string): Options | undefined {
-  const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
-  // Accept PlainLoginModule too: Kafka setups use it, and ZooKeeper reads its options like DigestLoginModule's.
-  const other = modules?.find(({ name }) => !/\.(Digest|Plain)LoginModule$/.test(name));
-  if (other !== undefined)
-    throw unusable(
-      file,
-      `the section ${section} uses ${other.name}. Corral has DIGEST-MD5 only (DigestLoginModule): the Kerberos library of ` +
-        'Node cannot finish GSSAPI as a server. Client certificates are the closest replacement',
-    );
-  const entries = modules
-    ?.flatMap(({ options }) => [...options])
-    .filter(([option]) => /^(user_|username$|password$)/.test(option));
-  const garbled = entries?.find((entry) => entry.some(isGarbled));
-  if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
-  const expanded = entries?.map(([option, value]) => {
-    const text = expand(value, jaasProperties);
-    // Reject an unresolved `${...}`, which would otherwise become an easily guessed password.
-    if (text === undefined)
-      throw unusable(file, `${option} in the section ${section}: \${...} names a property that no -D sets`);
-    return [option, text] as const;
-  });
-  return expanded && new Map(expanded);
-}
-
-function neededSection(config: Config, section: string): Options {
-  const options = sectionOf(config, section);
-  if (options === undefined) throw unusable(config.jaasFile!, `has no section ${section}`);
-  return options;
-}
-
-function usersIn(options: Options, service: SaslService): Users {
+function usersIn({ passwords }: Section, service: SaslService): Users {
   const users = new Map<string, Uint8Array>();
-  for (const [option, password] of options) {
+  for (const [option, password] of passwords) {
     const username = /^user_(.+)/.exec(option)?.[1];
     if (username !== undefined) users.set(username, digestSecret({ username, password }, service.realm));
   }

@@ -29,6 +29,7 @@ export const memberSasl = {
 
 export class Peer implements Disposable {
   readonly network: PeerNetwork;
+  readonly #security: Security;
   readonly failures: string[] = [];
   received = Buffer.alloc(0);
   opened = 0;
@@ -41,7 +42,10 @@ export class Peer implements Disposable {
       { dataDir: '/d', clientPort: 3, cnxTimeout: 300_000, ...member, ...settings },
       () => '1',
     );
-    this.network = new PeerNetwork(memberParts(loaded, loaded.ensemble!, new Map(), new Security(loaded)).network, {
+    this.#security = new Security(loaded);
+    const { network } = memberParts(loaded, loaded.ensemble!, new Map(), this.#security);
+    network.known.setMembers(['127.0.0.1']);
+    this.network = new PeerNetwork(network, {
       opened: (connection) => {
         this.opened++;
         speak(connection);
@@ -63,6 +67,7 @@ export class Peer implements Disposable {
 
   [Symbol.dispose](): void {
     this.network.close();
+    this.#security.close();
   }
 }
 

@@ -11,7 +11,7 @@ const bob = { username: 'bob', password: 'secret' };
 const member = { standaloneEnabled: false, 'server.1': '127.0.0.1:1:2', dataDir: dirname(fileWith('1', 'myid')) };
 
 it.each([
-  [{ 'java.security.auth.login.config': fileWith(kerberos) }, 'Corral has DIGEST-MD5 only'],
+  [{ 'java.security.auth.login.config': fileWith(kerberos) }, 'needs useKeyTab=true'],
   [jaas({ Server: 'user_bob="${secret}"' }), 'names a property that no -D sets'],
   [{ ...jaas({ Client: 'keyTab="${user.home}/k"' }), sessionRequireClientSASLAuth: true }, 'there are no users'],
   [{ ...jaas({}), ...member, 'quorum.auth.enableSasl': true }, 'has no section QuorumServer'],

@@ -16,6 +16,9 @@ interface AddFlags {
   readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
+  readonly kerberos?: string | true;
+  readonly keytab?: string;
+  readonly servicePrincipal?: string;
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -86,6 +89,9 @@ function registerAdd(saved: Command, context: Context): void {
     .option('--sasl', 'authenticate with SASL instead of digest')
     .option('--password-env <variable>', 'environment variable that holds the password')
     .option('--password-command <command>', 'command that prints the password, such as: pass show zk')
+    .option('--kerberos [principal]', 'log in with Kerberos, from the ticket cache or --keytab')
+    .option('--keytab <file>', 'keytab for --kerberos')
+    .option('--service-principal <name>', 'Kerberos principal of the servers; default zookeeper/_HOST')
     .option('--ca <file>', 'CA certificate of the servers (PEM); enables TLS')
     .option('--cert <file>', 'client certificate (PEM)')
     .option('--key <file>', 'client key (PEM), unless it is in the --cert file')
@@ -99,6 +105,23 @@ function registerAdd(saved: Command, context: Context): void {
 
 const unknown = (name: string): UsageError =>
   new UsageError(`there is no context "${name}"; corral context ls lists them`);
+
+function kerberosOf({ kerberos, keytab, servicePrincipal, sasl }: AddFlags): Pick<SavedContext, 'kerberos'> {
+  if ([kerberos, keytab, servicePrincipal].includes(''))
+    throw new UsageError('the values of --kerberos, --keytab and --service-principal must not be empty');
+  if (kerberos === undefined) {
+    if ((keytab ?? servicePrincipal) === undefined) return {};
+    throw new UsageError('--keytab and --service-principal need --kerberos');
+  }
+  if (sasl === true) throw new UsageError('--kerberos and --sasl cannot be combined: a connection has one SASL login');
+  return {
+    kerberos: {
+      ...(kerberos !== true && { principal: kerberos }),
+      ...(keytab && { keytab: resolve(keytab) }),
+      ...(servicePrincipal && { servicePrincipal }),
+    },
+  };
+}
 
 function entryOf(server: string, flags: AddFlags): SavedContext {
   const { user, sasl, passwordEnv, passwordCommand, ca, cert, key, clientConfiguration } = flags;
@@ -127,6 +150,7 @@ function entryOf(server: string, flags: AddFlags): SavedContext {
     server,
     ...(user && { user }),
     ...(sasl && { sasl }),
+    ...kerberosOf(flags),
     ...(passwordEnv && { passwordEnv }),
     ...(passwordCommand && { passwordCommand }),
     ...(Object.keys(tls).length === 0 ? {} : { tls }),

@@ -1,6 +1,6 @@
 // Checks a zoo.cfg and the files that it names, for `corral doctor --config` and `corral migrate check --config`.
 
-import { loadConfig, lookUpOwnHost, reviewConfig, voteNotes } from '@corral/server';
+import { loadConfig, lookUpOwnHost, reviewConfig, reviewKerberos, voteNotes } from '@corral/server';
 import type { Context } from '../../lib/context.ts';
 
 export async function reviewFile(file: string, { env }: Context): Promise<ReturnType<typeof reviewConfig>> {
@@ -8,5 +8,9 @@ export async function reviewFile(file: string, { env }: Context): Promise<Return
   await lookUpOwnHost(input);
   const found = reviewConfig(input);
   if (found.some(({ level }) => level === 'problem')) return found;
-  return [...found, ...voteNotes(loadConfig(input)).map((text) => ({ level: 'note' as const, text }))];
+  return [
+    ...found,
+    ...(await reviewKerberos(input)),
+    ...voteNotes(loadConfig(input)).map((text) => ({ level: 'note' as const, text })),
+  ];
 }

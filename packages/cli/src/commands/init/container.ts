@@ -5,6 +5,7 @@ export const dockerfile = `# Corral as an image. Build it in a clone of the repo
 # The executable embeds the Node.js of this image.
 ARG NODE_IMAGE=docker.io/library/node:24-bookworm-slim
 FROM $NODE_IMAGE AS build
+RUN apt-get update && apt-get install -y --no-install-recommends libgssapi-krb5-2
 WORKDIR /build
 # Manifests first, so that the npm ci layer stays cached when only sources change.
 COPY package.json package-lock.json ./
@@ -14,6 +15,7 @@ COPY packages/cli/package.json packages/cli/
 COPY packages/client/package.json packages/client/
 COPY packages/console/package.json packages/console/
 COPY packages/core/package.json packages/core/
+COPY packages/kerberos/package.json packages/kerberos/
 COPY packages/protocol/package.json packages/protocol/
 COPY packages/recipes/package.json packages/recipes/
 COPY packages/server/package.json packages/server/

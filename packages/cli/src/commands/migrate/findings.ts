@@ -120,7 +120,7 @@ const gaps: readonly (readonly [lacks: (member: Member) => boolean, text: (names
   [
     ({ runs, settings }) =>
       runs === 'ZooKeeper' && settings.some(({ key }) => key === 'java.security.auth.login.config'),
-    (names) => `whether the JAAS file of ${names} asks for Kerberos, which Corral lacks: corral init --from reads it`,
+    (names) => `whether the JAAS logins of ${names} work: run corral doctor --config there, with ZooKeeper's JVMFLAGS`,
   ],
 ];
 

@@ -1,10 +1,11 @@
 // The shell's connection over TCP. As in zkCli, a call fails once every server has been tried, while the client keeps
 // reconnecting.
 
-import { createClient, digestMd5, exponentialBackoff, ZkError } from '@corral/client';
+import { createClient, exponentialBackoff, ZkError } from '@corral/client';
 import type { CallOptions, Client, ClientOptions, ClientState, WatchEvent } from '@corral/client';
 import { ShellError, WatchBook, errorLine } from '@corral/shell';
 import type { Announce, Link } from '@corral/shell';
+import { saslOption } from '../../connection/sasl.ts';
 import type { Target } from '../../connection/target.ts';
 import { frameLimits, reconnectsMax } from '../../connection/with-client.ts';
 import { ownName } from '../../connection/own-name.ts';
@@ -14,6 +15,10 @@ export interface LinkOptions {
   readonly sessionTimeout: number;
   readonly readOnly: boolean;
   readonly tls: ClientOptions['tls'];
+  /** The login of the JAAS file, for every server. */
+  readonly kerberos?: Target['kerberos'];
+  /** Reports why a Kerberos login has failed; zkCli's events have no place for a reason. */
+  readonly warn?: (message: string) => void;
   /** The saved connection (`corral context`). Its credentials are never sent to other servers named in `connect`. */
   readonly saved?: Target | undefined;
 }
@@ -73,9 +78,16 @@ export class ClientLink implements Link {
       },
       ...(options.tls === undefined ? {} : { tls: options.tls }),
       ...(saved && { auth: saved.auth }),
-      ...(saved?.sasl && { sasl: digestMd5(saved.sasl) }),
+      ...saslOption({ sasl: saved?.sasl, kerberos: saved?.kerberos ?? options.kerberos }),
     });
     this.client.on('state', (state, cause) => this.#stateChanged(state, cause));
+    if ((saved?.kerberos ?? options.kerberos) === undefined) return;
+    let reported: string | undefined;
+    const report = (cause: Error | null): void => {
+      if (cause !== null && cause.message !== reported) options.warn?.((reported = cause.message));
+    };
+    this.client.on('reconnecting', ({ cause }) => report(cause));
+    this.client.on('state', (_, cause) => report(cause));
   }
 
   get alive(): boolean {

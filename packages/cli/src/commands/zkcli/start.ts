@@ -5,7 +5,7 @@ import type { Context } from '../../lib/context.ts';
 import { linesOf } from '../../lib/lines.ts';
 import { resolveTarget } from '../../connection/target.ts';
 import { version } from '../../lib/version.ts';
-import { clientTls } from './client-configuration.ts';
+import { clientKerberos, clientTls } from './client-configuration.ts';
 import { ClientLink } from './link.ts';
 import type { LinkOptions } from './link.ts';
 
@@ -76,8 +76,10 @@ async function readStart(argv: readonly string[], context: Context): Promise<Sta
   }
   const saved = await resolveTarget({ server, context: name, auth: [] }, context, defaults.server);
   const tls = file === undefined && saved.tls !== undefined ? undefined : await clientTls(file, context);
+  const kerberos = await clientKerberos(file, context);
+  const warn = (message: string): void => void context.stderr.write(`${message}\n`);
   return {
-    link: { server: saved.server, sessionTimeout, readOnly, tls: tls ?? saved.tls, saved },
+    link: { server: saved.server, sessionTimeout, readOnly, tls: tls ?? saved.tls, saved, kerberos, warn },
     wait,
     command: argv.slice(at),
   };

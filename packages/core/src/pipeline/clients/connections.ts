@@ -6,6 +6,7 @@ import { invariant } from '../../base/invariant.ts';
 import type { Closer } from '../../contract/probe.ts';
 import { sweptPerTurn } from '../../watches/watch-table.ts';
 import type { Admission, Next } from '../requests/admit.ts';
+import { answerSasl } from '../requests/auth.ts';
 import { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import type { SessionOwners } from '../connection/session-owners.ts';
@@ -74,6 +75,15 @@ export class Connections {
     // A client that reads replies is alive, even if its pings are still queued.
     if (hadToWait && connection.session !== undefined) this.#ctx.touchSession(connection.session);
     if (connection.stalled === 'output') this.#resume(connection);
+  }
+
+  saslAnswered({ request, step }: Of<'saslAnswered'>): void {
+    const connection = this.#byId.get(request.connection.id);
+    // The id may belong to another client by now.
+    if (connection !== request.connection || !connection.isOpen) return;
+    connection.isAuthenticating = false;
+    answerSasl(this.#ctx, connection, request.xid, step);
+    if (connection.stalled === 'outstanding') this.#resume(connection);
   }
 
   closed({ connection: id, wasCutOff = false }: Of<'closed'>): void {

@@ -1,7 +1,7 @@
 // Auth and SASL packets. They are handled on arrival and bypass the request queue.
 
 import { errorCodes, limits, records } from '@corral/protocol';
-import type { JuteReader } from '@corral/protocol';
+import type { DeferredSaslStep, JuteReader, SaslAcceptor } from '@corral/protocol';
 import { superIdentity } from '../../acl/schemes.ts';
 import type { Identity } from '../../acl/schemes.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -65,21 +65,36 @@ export function saslStep(ctx: Context, connection: Connection, xid: number, body
     return ctx.disconnect(connection); // AuthFailed would be final; after a disconnect, a legitimate client retries
   }
   ctx.work.spend(costs.credential);
-  const step = (connection.sasl ??= sasl.accept())(token);
-  if (step.kind === 'failed') return saslFailed(ctx, connection, xid);
+  const accept = (connection.sasl ??= sasl.accept());
+  connection.isAuthenticating = accept.defer?.(token, { connection, xid }) === true;
+  if (!connection.isAuthenticating) answerSasl(ctx, connection, xid, accept(token));
+}
+
+export function answerSasl(
+  ctx: Context,
+  connection: Connection,
+  xid: number,
+  step: ReturnType<SaslAcceptor> | DeferredSaslStep,
+): void {
+  if (step.kind === 'aborted') {
+    ctx.host.note({ kind: 'authFailed', scheme: 'sasl', address: connection.address, reason: step.reason });
+    return ctx.disconnect(connection);
+  }
+  if (!('token' in step)) return saslFailed(ctx, connection, xid, 'reason' in step ? step.reason : undefined);
   if (step.kind === 'proven') {
-    const added = [{ scheme: 'sasl', id: step.user }, ...(sasl.superUsers.includes(step.user) ? [superIdentity] : [])];
+    const isSuper = ctx.options.sasl?.superUsers.includes(step.user) === true;
+    const added = [{ scheme: 'sasl', id: step.user }, ...(isSuper ? [superIdentity] : [])];
     if (!isWithinLimits(connection, added)) return saslFailed(ctx, connection, xid);
     addIdentities(ctx, connection, added);
   }
   replyToken(ctx, connection, xid, 0, step.token);
 }
 
-function saslFailed(ctx: Context, connection: Connection, xid: number): void {
+function saslFailed(ctx: Context, connection: Connection, xid: number, reason?: string): void {
   const { address } = connection;
   ctx.stats.authFailures++;
   ctx.throttle.attemptFailed('sasl', address, ctx.now);
-  ctx.host.note({ kind: 'authFailed', scheme: 'sasl', address });
+  ctx.host.note({ kind: 'authFailed', scheme: 'sasl', address, reason });
   ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
   const isRequired = ctx.options.requiredSchemes.includes('sasl');
   if (!isRequired && ctx.options.sasl?.allowsFailed === true) return replyToken(ctx, connection, xid, 0, null);

@@ -1,0 +1,68 @@
+// Measures how Kerberos logins affect the other sessions and the memory of a server: npm run bench -- kerberos. Quiet
+// periods alternate with logins. Another process logs in, so that it does not delay the session that measures.
+//
+//   --logins N   logins in all rounds together (10000)
+//   --rate N     logins per second (200)
+//   --rounds N   pairs of a quiet and a busy period (10)
+
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '@corral/client';
+import { Kdc, helperOf } from '../../tests/harness/kdc.ts';
+import { program } from '../../tests/harness/places.ts';
+import { start } from '../../tests/harness/process.ts';
+import { Server } from '../../tests/harness/server.ts';
+import { optionsOf } from './common/options.ts';
+import { Samples, quantile, timed } from './common/samples.ts';
+import { scratchDir } from './common/scratch.ts';
+
+const { logins, rate, rounds } = optionsOf(import.meta.url, { logins: 10_000, rate: 200, rounds: 10 });
+const perRound = Math.ceil(logins / rounds);
+const quietMs = 1500;
+
+const kdc = await Kdc.start();
+const settings = kdc.jaas({ Server: await kdc.add('zookeeper/localhost') });
+const server = await Server.start({ dir: scratchDir(), settings });
+const helper = await helperOf(server.pid!);
+const args = [program('bench/suites/kerberos-logins.ts'), `localhost:${server.port}`, (await kdc.add('alice')).keytab];
+// Real clients run on other machines, so these get only the CPU time that is left.
+const load = start('nice', ['-n', '19', process.execPath, ...args], {
+  env: { ...process.env, ...kdc.env },
+  stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+});
+load.once('exit', () => process.exit(1));
+const client = await connect(server.connectString);
+await client.create('/probe', '');
+const samples = new Samples<number>();
+
+async function logIn(): Promise<void> {
+  load.send({ count: perRound, rate });
+  await once(load, 'message');
+}
+
+async function probe(period: string, work: Promise<void>): Promise<void> {
+  const state = { isDone: false };
+  void work.then(() => (state.isDone = true));
+  while (!state.isDone) {
+    samples.add(`read ${period}`, await timed(() => client.exists('/probe')));
+    samples.add(`write ${period}`, await timed(() => client.set('/probe', '')));
+    await sleep(2);
+  }
+}
+
+const megabytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MB`;
+
+await probe('warm-up', logIn());
+for (let round = 1; round <= rounds; round++) {
+  await probe('quiet', sleep(quietMs));
+  const achieved = Math.round((1000 * perRound) / (await timed(() => probe('busy', logIn()))));
+  const memory = `server ${megabytes(server.usage().rss)}, helper ${megabytes(helper.rss())}`;
+  console.log(`${round * perRound} logins, ${achieved} a second: ${memory}`);
+}
+for (const operation of ['read', 'write']) {
+  const [quiet, busy] = ['quiet', 'busy'].map((period) => quantile(samples.get(`${operation} ${period}`)!, 0.99));
+  const times = `${quiet.toFixed(2)} ms when quiet, ${busy.toFixed(2)} ms during logins`;
+  console.log(`p99 of a ${operation}: ${times}, ratio ${(busy / quiet).toFixed(2)} (goal: at most 2)`);
+  if (busy > 2 * quiet) process.exitCode = 1;
+}
+await kdc.close();

@@ -1,0 +1,76 @@
+// Tests the Kerberos logins of a configuration against the KDC. Each service logs in to itself, which reveals an outdated
+// key, an unknown principal and clock skew.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Credentials } from '@corral/kerberos';
+import type { LoadedConfig } from '../config/load.ts';
+import { loadConfig } from '../config/load.ts';
+import { Kerberos } from '../security/kerberos/kerberos.ts';
+import type { KerberosAcceptor } from '../security/kerberos/kerberos.ts';
+import { Security } from '../security/security.ts';
+import type { Reviewed } from './review.ts';
+
+interface Trial {
+  readonly login: Credentials;
+  readonly service: string;
+  /** Undefined for another member's service, whose key is not here. */
+  readonly accept: KerberosAcceptor | undefined;
+}
+
+/** Tries the Kerberos logins of a valid configuration; empty if it has none. */
+export async function reviewKerberos(input: Parameters<typeof loadConfig>[0]): Promise<Reviewed[]> {
+  const loaded = loadConfig(input);
+  const logins = new Security(loaded).kerberosLogins;
+  if (Object.values(logins).every((login) => login === undefined)) return [];
+  const stateDir = mkdtempSync(join(tmpdir(), 'corral-doctor-'));
+  const kerberos = new Kerberos(loaded, stateDir);
+  try {
+    const found = await Promise.all((await trialsOf(kerberos, logins, loaded)).map((one) => attempt(kerberos, one)));
+    return [...new Map(found.map((one) => [one.text, one])).values()];
+  } finally {
+    kerberos.close();
+    rmSync(stateDir, { recursive: true, force: true });
+  }
+}
+
+async function trialsOf(
+  kerberos: Kerberos,
+  { server, quorumServer, quorumLearner }: Security['kerberosLogins'],
+  { ensemble }: LoadedConfig,
+): Promise<Trial[]> {
+  const trials = [server, quorumServer]
+    .filter((key) => key !== undefined)
+    .map((key): Trial => ({
+      login: key,
+      service: kerberos.withOwnHost(key).principal!,
+      accept: kerberos.acceptor(key, ({ principal }) => principal),
+    }));
+  if (ensemble === undefined || quorumLearner === undefined) return trials;
+  const members = [...ensemble.config.members].flatMap(([sid, { addresses }]) =>
+    addresses.map(({ host }) => ({ sid, host })),
+  );
+  const hosts = members.map(({ host }) => host);
+  for (const { sid, host } of members) {
+    const accept = sid === ensemble.sid && quorumServer ? kerberos.memberAcceptor(quorumServer, hosts) : undefined;
+    trials.push({ login: quorumLearner, service: await kerberos.memberPrincipal(host), accept });
+  }
+  return trials;
+}
+
+async function attempt(kerberos: Kerberos, { login, service, accept }: Trial): Promise<Reviewed> {
+  const user = kerberos.withOwnHost(login).principal ?? 'the owner of the ticket cache';
+  try {
+    await kerberos.check(login);
+    const initiator = kerberos.initiator(login, service);
+    for (let token = await initiator.step(new Uint8Array(0)); token !== null;) {
+      const step = await accept?.(token);
+      if (step !== undefined && 'reason' in step) throw new Error(`${service} refuses ${user}: ${step.reason}`);
+      token = step?.kind === 'challenge' ? await initiator.step(step.token) : null;
+    }
+    return { level: 'ok', text: `Kerberos: ${user} ${accept ? 'can log in to' : 'gets a ticket for'} ${service}` };
+  } catch (error) {
+    return { level: 'problem', text: (error as Error).message };
+  }
+}

@@ -1,0 +1,84 @@
+// Interprets one section of a JAAS file: either DIGEST-MD5 passwords or a Kerberos login.
+
+import type { Credentials } from '@corral/kerberos';
+import { expand } from '../config/jaas-properties.ts';
+import type { Config } from '../config/load.ts';
+import { isGarbled, notUtf8 } from '../text.ts';
+import { parseJaas } from './jaas.ts';
+import type { LoginModule } from './jaas.ts';
+import { readSecurityText, unusable } from './watched-files.ts';
+
+type Source = Pick<Config, 'jaasFile' | 'jaasProperties'>;
+
+export interface Section {
+  /** `user_*`, `username` and `password`. As in ZooKeeper, they are ignored beside a Kerberos login. */
+  readonly passwords: ReadonlyMap<string, string>;
+  readonly kerberos?: Credentials;
+}
+
+const kerberosModule = 'com.sun.security.auth.module.Krb5LoginModule';
+
+/** Undefined if there is no such section. Throws ConfigError. */
+export function readSection(source: Source, section: string): Section | undefined {
+  const { jaasFile: file } = source;
+  if (file === undefined) return undefined;
+  const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
+  if (modules === undefined) return undefined;
+  // Accept PlainLoginModule too: Kafka setups use it, and ZooKeeper reads its options like DigestLoginModule's.
+  const other = modules.find(({ name }) => name !== kerberosModule && !/\.(Digest|Plain)LoginModule$/.test(name));
+  if (other !== undefined)
+    throw unusable(
+      file,
+      `the section ${section} uses ${other.name}. Corral runs no Java classes: use DigestLoginModule or ${kerberosModule}`,
+    );
+  const logins = modules.filter(({ name }) => name === kerberosModule);
+  if (logins.length === 0) return { passwords: optionsOf(source, section, modules, /^(user_|username$|password$)/) };
+  if (logins.length > 1) throw unusable(file, `the section ${section} has more than one Krb5LoginModule`);
+  const options = optionsOf(source, section, logins, /^(principal|keyTab|ticketCache|useKeyTab|useTicketCache)$/);
+  const kerberos = credentialsOf(options);
+  if (kerberos === undefined)
+    throw unusable(
+      file,
+      `the section ${section} needs useKeyTab=true with keyTab and principal, or useTicketCache=true`,
+    );
+  return { passwords: new Map(), kerberos };
+}
+
+export function neededSection(source: Source, name: string): Section {
+  const section = readSection(source, name);
+  if (section === undefined) throw unusable(source.jaasFile!, `has no section ${name}`);
+  return section;
+}
+
+/** The Kerberos login of a section that accepts connections. Throws ConfigError unless it names one key. */
+export function serviceKeyOf(source: Source, name: string): Credentials | undefined {
+  const key = readSection(source, name)?.kerberos;
+  if (key === undefined || (key.keytab !== undefined && key.principal !== '*')) return key;
+  throw unusable(source.jaasFile!, `the section ${name} needs useKeyTab=true, keyTab and principal="service/host"`);
+}
+
+function credentialsOf(options: ReadonlyMap<string, string>): Credentials | undefined {
+  const isOn = (option: string): boolean => options.get(option)?.toLowerCase() === 'true';
+  const [principal, keytab, ticketCache] = ['principal', 'keyTab', 'ticketCache'].map((key) => options.get(key));
+  if (isOn('useKeyTab') && keytab && principal) return { principal, keytab: keytab.replace(/^file:/i, '') };
+  return isOn('useTicketCache') ? { principal, ticketCache } : undefined;
+}
+
+function optionsOf(
+  { jaasFile: file = '', jaasProperties }: Source,
+  section: string,
+  modules: readonly LoginModule[],
+  wanted: RegExp,
+): ReadonlyMap<string, string> {
+  const entries = modules.flatMap(({ options }) => [...options]).filter(([option]) => wanted.test(option));
+  const garbled = entries.find((entry) => entry.some(isGarbled));
+  if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
+  const expanded = entries.map(([option, value]) => {
+    const text = expand(value, jaasProperties);
+    // Reject an unresolved `${...}`, which would otherwise become an easily guessed password.
+    if (text === undefined)
+      throw unusable(file, `${option} in the section ${section}: \${...} names a property that no -D sets`);
+    return [option, text] as const;
+  });
+  return new Map(expanded);
+}

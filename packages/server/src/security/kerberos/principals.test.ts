@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { userMapper } from './principals.ts';
+
+const userOf = (authToLocal: string, principal: string, authorizationId = ''): string =>
+  userMapper({ authToLocal, kerberosRemovesHost: true, kerberosRemovesRealm: true })({
+    principal,
+    authorizationId,
+    defaultRealm: 'R',
+  });
+
+test.each([
+  ['DEFAULT', 'a/h@R', 'a'],
+  ['DEFAULT', 'super@OTHER', 'super@OTHER'],
+  ['', 'a@R', 'a@R'],
+  ['RULE:[1:$1@$0](.*@X\\.Y)s/@.*//DEFAULT', 'a@X.Y', 'a'],
+  ['RULE:[1:$1@$0](.*\\@\\QX.Y\\E)s/@.*//', 'a@X.Y', 'a'],
+  ['RULE:[1:$1@$0](.*@\\QX.Y\\E)s/@.*//', 'a@X-Y', 'a@X-Y'],
+  ['RULE:[1:$1](a|b)s/.*/x/\r\n\tDEFAULT', 'ab@R', 'ab'],
+  ['RULE:[2:$1]s/.*/x/ RULE:[1:$1]s/a/b/g', 'aa@R', 'bb'],
+  ['RULE:[2:$2;$1]s/(.);(?<n>.)/$1${n}\\$$0/', 'a/h@R', 'ha$h;a'],
+  ['RULE:[1:$1@$0] DEFAULT', 'a@R', 'a@R'],
+])('%j maps %s to %s', (rules, principal, user) => expect(userOf(rules, principal)).toBe(user));
+
+test.each(['default', 'RULE:[1:$2]', 'RULE:[1:$]', 'RULE:[1:$1]/L', 'RULE:[1:$1](a*+)', 'RULE:[1:$1]([a&&b])'])(
+  'the rule %s is refused',
+  (rules) => expect(() => userOf(rules, 'a@R')).toThrow('security.auth_to_local: invalid rule'),
+);
+
+test.each(['a/b/c@R', 'a\\@b@R', 'a\\/b@R', 'a', 'WELLKNOWN/ANONYMOUS@R'])('the principal %s is refused', (name) =>
+  expect(() => userOf('DEFAULT', name)).toThrow(/not of the form|anonymous/),
+);
+
+test('an authorization id never changes the user', () => {
+  for (const id of ['a/h@R', 'a/h', 'a']) expect(userOf('DEFAULT', 'a/h@R', id)).toBe('a');
+  expect(userOf('DEFAULT', 'super@OTHER', 'super')).toBe('super@OTHER');
+  expect(() => userOf('DEFAULT', 'a@OTHER', 'super')).toThrow('may not use the authorization id "super"');
+});
