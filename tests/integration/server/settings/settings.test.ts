@@ -9,6 +9,7 @@ import { auditProofs } from './audit.ts';
 import { clusterProofs } from './cluster.ts';
 import { consoleProofs } from './console.ts';
 import { coreProofs } from './core.ts';
+import { kerberosProofs } from './kerberos.ts';
 import { processProofs } from './process.ts';
 import { changedLater } from './proof.ts';
 import type { Proof, Proofs } from './proof.ts';
@@ -23,6 +24,7 @@ const proofs: Proofs = {
   ...processProofs,
   ...tlsProofs,
   ...saslProofs,
+  ...kerberosProofs,
   ...throttleProofs,
   ...auditProofs,
   ...telemetryProofs,
