@@ -7,6 +7,7 @@ import { mavenInstall } from './install.ts';
 /** Versions by the kind of server. */
 export const apacheVersions: Readonly<Record<string, string>> = {
   apache: '3.9.5',
+  apache396: '3.9.6',
   apache38: '3.8.0',
   apache34: '3.4.14',
 };

@@ -42,7 +42,7 @@ const findings = {
   dropped: {
     cause: 'server',
     text: (server) =>
-      `The server disconnected the client: ${server} closed the connection, for a limit or a bad request, and the client did ` +
+      `The server disconnected the client: ${server} closed the connection, for a limit, a bad request or an operator, and the client did ` +
       'not come back in time. The log of that server has the reason.',
   },
   restarted: {

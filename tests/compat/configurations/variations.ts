@@ -64,7 +64,7 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
         initLimit=-1 electionAlg=03 observerMasterPort=-1 peerType=OBSERVER autopurge.snapRetainCount=-1 version=1
         skipACL=yes skipACL=true forceSync=false snapshot.compression.method=gzip 4lw.commands.whitelist=stat,,nope,
         metricsProvider.httpPort= metricsProvider.httpHost= metricsProvider.exportJvmInfo=no admin.serverPort=none
-        admin.serverPort=-1 metricsProvider.httpPort=-1
+        admin.serverPort=-1 metricsProvider.httpPort=-1 metricsProvider.httpsPort=<secure>
         admin.commandURL=commands/ admin.enableServer=no audit.enable=off -Djute.maxbuffer=4M -Djute.maxbuffer=#100000
         sslQuorum=true portUnification=true quorum.auth.enableSasl=true X509AuthenticationProvider.superUser=admin
         authProvider.1= jaasLoginRenew=3600000 ssl.keyStore.location= ssl.ocsp=true requireClientAuthScheme=`),
@@ -85,11 +85,7 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
     neither: words(
       'tickTime=2s clientPort= reconfigEnabled=yes electionAlg=0 enforce.auth.enabled=true server.1=localhost',
     ),
-    java: [
-      'authProvider.1=org.example.Mine',
-      `authProvider.1=${provider('Key')}`,
-      'metricsProvider.httpsPort=<secure>',
-    ],
+    java: ['authProvider.1=org.example.Mine', `authProvider.1=${provider('Key')}`],
     incomplete: words(`audit.enable=yes zookeeper.sessionRequireClientSASLAuth=true requireClientAuthScheme=sasl
       client.portUnification=true`),
     overlooked: ['skipACL=YES'],

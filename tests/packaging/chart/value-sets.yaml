@@ -28,7 +28,7 @@ settings:
   maxClientCnxns: 0
   maxSessionTimeout: 12000000
   fourlwCommandsWhitelist: '*'
-  autopurge: { snapRetainCount: 3, purgeInterval: 12 }
+  autopurge: { snapRetainCount: 3, purgeInterval: 12m }
   logLevel: ERROR
   jvmFlags: -Djute.maxbuffer=4194304
   extraConfiguration: "threads=auto\nextendedTypesEnabled=true\n"

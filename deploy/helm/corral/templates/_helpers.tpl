@@ -52,7 +52,7 @@ maxClientCnxns={{ int64 .maxClientCnxns }}
 maxSessionTimeout={{ int64 .maxSessionTimeout }}
 4lw.commands.whitelist={{ .fourlwCommandsWhitelist }}
 autopurge.snapRetainCount={{ int64 .autopurge.snapRetainCount }}
-autopurge.purgeInterval={{ int64 .autopurge.purgeInterval }}
+autopurge.purgeInterval={{ kindIs "string" .autopurge.purgeInterval | ternary .autopurge.purgeInterval (int64 .autopurge.purgeInterval) }}
 quorumListenOnAllIPs=true
 {{- if .tls.quorum.enabled }}
 sslQuorum=true

@@ -2,6 +2,12 @@
 
 import { strings } from './table.ts';
 
+function intervalText(hours: number, [hour, minute, second]: readonly string[]): string {
+  if (Number.isInteger(hours)) return `${hours} ${hour}`;
+  const seconds = Math.round(hours * 3_600_000) / 1000;
+  return seconds % 60 === 0 ? `${seconds / 60} ${minute}` : `${seconds} ${second}`;
+}
+
 export const t = strings({
   hint: ['The files of this server. Each member has its own.', '本服务器上的文件。每个成员各有一份。'],
   snapshots: ['Snapshots', '快照'],
@@ -19,8 +25,8 @@ export const t = strings({
     (count: number) => `清理会保留最新的 ${count} 个完好快照及其后的日志。`,
   ],
   every: [
-    (hours: number) => `The server purges every ${hours} h.`,
-    (hours: number) => `服务器每 ${hours} 小时清理一次。`,
+    (hours: number) => `The server purges every ${intervalText(hours, ['h', 'min', 's'])}.`,
+    (hours: number) => `服务器每 ${intervalText(hours, ['小时', '分钟', '秒'])}清理一次。`,
   ],
   never: [
     'Automatic purging is off: set autopurge.purgeInterval, or run corral purge.',

@@ -193,6 +193,8 @@ export type Input =
   | (Moment & { readonly kind: 'tune'; readonly tuning: Tuning })
   /** An operator ends a session, wherever its client is. Nothing happens without a leader. */
   | (Moment & { readonly kind: 'endSession'; readonly session: SessionId })
+  /** An operator closes a client connection. Its session stays. */
+  | (Moment & { readonly kind: 'disconnect'; readonly connection: number })
   /** `connection` is a small integer, which may be reused after `closed`. */
   | (Moment & { readonly kind: 'opened'; readonly connection: number; readonly link: Link } & ClientOrigin)
   /** bytes[start, end) arrived on a connection. The buffer is valid only during this step. */

@@ -105,6 +105,10 @@ export abstract class Engine {
         return this.#tune(input.tuning);
       case 'endSession':
         return this.pipeline.sessions.end(input.session);
+      case 'disconnect': {
+        const connection = this.inspect().connections.get(input.connection);
+        return connection && this.pipeline.connections.disconnect(connection);
+      }
       case 'diskFailed':
         return this.halt(`the disk failed: ${input.reason}`);
       case 'snapshotDone':

@@ -196,6 +196,7 @@ export type AdminAnswers = {
   /** Corral-only command: lists this server's settings. */
   readonly settings: { readonly server_id: number; readonly settings: readonly AdminSetting[] };
   readonly set_trace_mask: { readonly tracemask: Long };
+  readonly shed_connections: { readonly connections_shed: number; readonly percentage_requested: number };
   readonly snapshot: Nothing;
   readonly stat_reset: Nothing;
   readonly stats: ServerStats & Connections;

@@ -3,6 +3,7 @@
 import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
 import type { ImageLogins } from './image-logins.ts';
+import { metricsTlsSettings } from './settings-metrics-tls.ts';
 import { settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
 import { rows } from './sources.ts';
@@ -14,6 +15,12 @@ export const hasMemberTls = (values: SettingValues): boolean => values.sslQuorum
 
 export const hasAdminTls = (values: SettingValues): boolean =>
   values.adminEnabled && (values.adminForceHttps || values.adminPortUnification);
+
+export const hasMetricsPort = (values: SettingValues): boolean =>
+  values.metricsProvider.endsWith('PrometheusMetricsProvider');
+
+export const hasMetricsTls = (values: SettingValues): boolean =>
+  values.metricsHttpsPort !== undefined && hasMetricsPort(values);
 
 /** The auth schemes of which a client must use one; empty if none is required. As in Apache, SASL takes precedence. */
 export function requiredSchemes(values: SettingValues): readonly string[] {
@@ -55,6 +62,31 @@ function checkClientTrust({ values, sources, problems, notices }: Draft): void {
   );
 }
 
+function checkMetricsTls({ values, sources, problems, notices, ignored }: Draft): void {
+  if (!hasMetricsTls(values)) {
+    if (values.metricsPort < 0 && hasMetricsPort(values))
+      problems.push(
+        `${sources.metricsPort}: metricsProvider.httpPort=-1: expected a port, or metricsProvider.httpsPort`,
+      );
+    const reason = 'TLS for metrics needs metricsProvider.httpsPort and the Prometheus metricsProvider.className';
+    for (const [name, { key }] of rows)
+      if (Object.hasOwn(metricsTlsSettings, name) && sources[name] !== 'default') ignored.push({ key, reason });
+    return;
+  }
+  const subject = `${sources.metricsHttpsPort}: metricsProvider.httpsPort=${values.metricsHttpsPort}`;
+  if (values['metricsProvider.ssl.keyStore'] === undefined)
+    problems.push(`${subject}: needs metricsProvider.ssl.keyStore.location`);
+  if (!values['metricsProvider.ssl.needsClientAuth']) return;
+  if (values['metricsProvider.ssl.trustStore'] === undefined)
+    problems.push(
+      `${subject}: needs metricsProvider.ssl.trustStore.location to check the certificates of clients, or metricsProvider.ssl.need.client.auth=false`,
+    );
+  if (sources.metricsPort !== 'default' && values.metricsPort >= 0)
+    notices.push(
+      `${subject}: requires a client certificate, but metricsProvider.httpPort serves the metrics to anyone`,
+    );
+}
+
 export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined, isMember: boolean): void {
   const { values, sources, problems } = draft;
   const isOn = (name: SettingName): boolean => values[name] !== undefined && values[name] !== false;
@@ -79,6 +111,7 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
       problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}`);
   }
   if (checksClients) checkClientTrust(draft);
+  checkMetricsTls(draft);
   if ((values.secureClientPort ?? 0) > 0 && values.secureClientPort === values.clientPort)
     problem(
       'secureClientPort',

@@ -7,7 +7,7 @@ import type { Setting } from './setting.ts';
 export function valueText(row: Setting<unknown>, value: unknown): string {
   if (row.kind.secret) return secretPlaceholder;
   if (row.kind.name === 'yes/no') return value === true ? 'yes' : 'no';
-  return String(value);
+  return row.kind.format?.(value) ?? String(value);
 }
 
 /** The default value as text. */

@@ -84,7 +84,7 @@ it("a member of Confluent's image does not start standalone", () => {
   expect(load([], {}, { ZOOKEEPER_SERVERS: 'a:2181,b:2181' }).ignored).toHaveLength(1);
 });
 
-it.each(['admin.serverPort=-1', 'admin.serverPort=70000', 'admin.serverAddress=a b', 'metricsProvider.httpPort=-1'])(
+it.each(['admin.serverPort=-1', 'admin.serverPort=70000', 'admin.serverAddress=a b', 'metricsProvider.httpPort=-2'])(
   '%s is ignored while that port is off',
   (line) => {
     expect(loadFile(`${line}\nadmin.enableServer=false`).ignored).toMatchObject([{ key: line.split('=')[0] }]);

@@ -17,6 +17,7 @@ const tolerated: Partial<Record<SettingName, RegExp>> = {
   observerMasterPort: /^-\d+$/,
   adminPort: /[^\d-]/,
   metricsPort: /^\D*$/,
+  metricsHttpsPort: /^(-1)?$/,
   snapshotCompression: /./,
   'ssl.protocol': /^(SSL|SSLv3|TLSv1|TLSv1\.1)$/i,
   'ssl.quorum.protocol': /^(SSL|SSLv3|TLSv1|TLSv1\.1)$/i,
@@ -32,7 +33,8 @@ const neverEmptyKey =
 const lenientKeys = ['sslQuorum', 'portUnification', 'multiAddress.enabled', 'metricsProvider.exportJvmInfo'];
 
 const isLenient = ({ from, key }: Setting<unknown>): boolean =>
-  (from !== 'cfg' || lenientKeys.includes(key)) && !/^(console|otel|budget)\./.test(key);
+  (from !== 'cfg' || lenientKeys.includes(key) || key.startsWith('metricsProvider.ssl.')) &&
+  !/^(console|otel|budget)\./.test(key);
 
 /** Rewrites a value to the valid spelling that matches ZooKeeper's interpretation, if there is one. */
 export function javaSpelling(name: SettingName, text: string): string {

@@ -284,6 +284,8 @@ function deriveValues(draft: Draft, collected: Collected, cwd: string): void {
   if (collected.configFile !== undefined && sources.dataDir === 'default') {
     draft.problems.push(`${collected.configFile}: dataDir: required`);
   }
+  // As in ZooKeeper 3.10, -1 disables the HTTP metrics port.
+  if (values.metricsHttpsPort !== undefined && sources.metricsPort === 'default') values.metricsPort = -1;
   values.dataDir = resolve(cwd, values.dataDir);
   values.dataLogDir = values.dataLogDir === '' ? values.dataDir : resolve(cwd, values.dataLogDir);
 }

@@ -1,6 +1,7 @@
 // Maps a configuration entry to its row in the settings table, or explains why it has none.
 
 import { ignoredKeys } from './settings-ignored.ts';
+import { metricsTlsSettings } from './settings-metrics-tls.ts';
 import { auditSettings, kerberosSettings, saslSettings, tlsSettings } from './settings-security.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
@@ -22,7 +23,7 @@ export const byKey = new Map(rows.map(([name, row]) => [row.key, name]));
 
 /** Security keys. A misspelling of one fails startup, so that the server never runs without the protection. */
 const securityKeys = new Set(
-  Object.entries({ ...tlsSettings, ...saslSettings, ...auditSettings })
+  Object.entries({ ...tlsSettings, ...saslSettings, ...auditSettings, ...metricsTlsSettings })
     .filter(([name]) => !Object.hasOwn(kerberosSettings, name))
     .map(([, { key }]) => key),
 );

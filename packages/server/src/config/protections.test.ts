@@ -40,8 +40,8 @@ describe('startup fails if a security setting would be ignored', () => {
   it.each([
     'ssl.peer.allowList=hush',
     'admin.ssl.keyStore.password=hush',
-    'metricsProvider.httpsPort=7443',
-    'metricsProvider.ssl.need.client.auth=true',
+    'metricsProvider.httpsPorts=7443',
+    'metricsProvider.ssl.need.client.aut=true',
   ])('%s, which is unknown', (line) => {
     expect(() => loadFile(tls + line)).toThrow('less safe');
     expect(() => withEnv({ JVMFLAGS: `-Dzookeeper.${line}` }, tls)).toThrow('less safe');
@@ -51,6 +51,42 @@ describe('startup fails if a security setting would be ignored', () => {
   it.each(['ZOO_ENABLE_AUTH', 'ZOO_TLS_CLIENT_ENABLE', 'ZOO_TLS_QUORUM_ENABLE'])('%s, unused', (name) => {
     expect(() => withEnv({ [name]: 'yes' })).toThrow(name);
     expect(() => load([], {}, { [`${name}D`]: 'yes' })).toThrow(`${name}D`);
+  });
+});
+
+describe('TLS on the metrics port', () => {
+  const lines = (...keys: string[]): string => keys.map((key) => `metricsProvider.${key}\n`).join('');
+  const provider = lines('className=PrometheusMetricsProvider');
+  const stores = provider + lines('ssl.keyStore.location=k', 'ssl.trustStore.location=t');
+  const secure = stores + lines('httpsPort=7443');
+
+  it.each([
+    [provider + lines('httpsPort=7443'), 'needs metricsProvider.ssl.keyStore.location'],
+    [provider + lines('httpsPort=7443', 'ssl.keyStore.location=k'), 'needs metricsProvider.ssl.trustStore.location'],
+    [stores + lines('httpsPort=on'), 'expected a port number'],
+    [`${stores}zookeeper.${lines('httpsPort=7443')}`, 'less safe'],
+    [`${secure}zookeeper.${lines('ssl.enabledProtocols=TLSv1.3')}`, 'less safe'],
+    [provider + lines('httpPort=-1'), 'expected a port'],
+  ])('never falls back to less protection: %#', (text, problem) => expect(() => loadFile(text)).toThrow(problem));
+
+  it.each(['', lines('httpPort=-1')])('closes the HTTP port with %j', (line) => {
+    expect(loadFile(line + secure).config.metricsPort).toBe(-1);
+  });
+
+  it.each(['yes', 'ture', ''])('requires a certificate with need.client.auth=%s', (value) => {
+    expect(
+      loadFile(secure + lines(`ssl.need.client.auth=${value}`)).config['metricsProvider.ssl.needsClientAuth'],
+    ).toBe(true);
+  });
+
+  it('warns of an HTTP port that bypasses client certificates', () => {
+    expect(loadFile(secure + lines('httpPort=7000')).notices.join()).toContain('serves the metrics to anyone');
+  });
+
+  it.each(['', lines('httpsPort='), lines('httpsPort=-1')])('is off with %j, and warns of unused stores', (line) => {
+    const { config, ignored } = loadFile(stores + line);
+    expect(config).toMatchObject({ metricsPort: 7000, metricsHttpsPort: undefined });
+    expect(ignored.map(({ key }) => key)).toContain('metricsProvider.ssl.keyStore.location');
   });
 });
 

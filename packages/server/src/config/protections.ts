@@ -1,6 +1,13 @@
 // A misspelled or misplaced setting is ignored with a warning, unless ignoring it would weaken security.
 
-import { hasAdminTls, hasClientTls, hasMemberTls, requiredSchemes } from './check-security.ts';
+import {
+  hasAdminTls,
+  hasClientTls,
+  hasMemberTls,
+  hasMetricsPort,
+  hasMetricsTls,
+  requiredSchemes,
+} from './check-security.ts';
 import type { Draft, Values } from './draft.ts';
 import { bareKey, byKey, meaningOf, nearestKey } from './names.ts';
 import type { RawEntry } from './raw-entry.ts';
@@ -18,6 +25,7 @@ const tlsProtections = ['serverTrustStore', 'crl', 'crlFile', 'ocsp', 'enabledPr
 export const protections: ReadonlySet<SettingName> = new Set<SettingName>([
   ...tlsProtections.flatMap((name) => [`ssl.${name}`, `ssl.quorum.${name}`] as const),
   ...(['secureClientPort', 'ssl.verifiesCallers', 'sslQuorum', 'auditEnabled'] as const),
+  ...(['metricsHttpsPort', 'metricsProvider.ssl.enabledProtocols', 'metricsProvider.ssl.cipherSuites'] as const),
   ...(['requiresSasl', 'requiredScheme', 'enforceAuthEnabled', 'digestAuthEnabled'] as const),
   ...(['quorumSasl', 'quorumSaslDials', 'quorumSaslRequired', 'quorumAllowedAddresses'] as const),
   ...(['adminEnabled', 'adminForceHttps', 'adminNeedClientAuth', 'trustsLoopback'] as const),
@@ -54,8 +62,7 @@ export function reasonToIgnore(
   const key = bareKey(entry.key);
   if (/^admin\.(forceHttps|needClientAuth|serverPort|serverAddress|commandURL)$/.test(key) && !values.adminEnabled)
     return 'the AdminServer is off';
-  if (/^metricsProvider\.http(Host|Port)$/.test(key) && !values.metricsProvider.endsWith('PrometheusMetricsProvider'))
-    return 'the metrics port is off';
+  if (/^metricsProvider\.http(Host|s?Port)$/.test(key) && !hasMetricsPort(values)) return 'the metrics port is off';
   if (/^ssl\.(ocsp|crl)$/.test(key) && values['ssl.clientAuth'] === 'none')
     return 'clients are not asked for a certificate';
   const meaning = meaningOf(entry);
@@ -116,6 +123,7 @@ function isLost({ values, sources }: Pick<Draft, 'values' | 'sources'>, name: Se
 
 function matters(values: Values, name: SettingName): boolean {
   if (name.startsWith('ssl.quorum.')) return hasMemberTls(values) || hasAdminTls(values);
+  if (name.startsWith('metricsProvider.ssl.')) return hasMetricsTls(values);
   if (name.startsWith('ssl.')) return hasClientTls(values);
   if (name === 'requiresSasl' || name === 'requiredScheme') return requiredSchemes(values).join() !== 'sasl';
   return values.adminEnabled || !/^(admin|console)/.test(name);

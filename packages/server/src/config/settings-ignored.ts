@@ -122,11 +122,5 @@ export const ignoredKeys: readonly IgnoredKey[] = [
     'audit.impl.class',
     (name) => !/\.(Slf4j|Log4j)AuditLogger$/.test(name.trim()),
   ),
-  ...group(
-    'cfg',
-    'the metrics port has no TLS; with admin.forceHttps the AdminServer serves /metrics over TLS',
-    'metricsProvider.httpsPort',
-    (port) => port !== '',
-  ),
   ...group('cfg', 'two-server ensembles with an oracle are not supported', 'oraclePath'),
 ];

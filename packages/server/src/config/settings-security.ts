@@ -6,7 +6,7 @@ import type { Kind } from './value-types.ts';
 import { cfg, ensemble, family, later, plain, property, refused } from './setting.ts';
 import type { Setting } from './setting.ts';
 
-const storeType = word(['PEM', 'PKCS12', 'JKS', 'BCFKS', 'auto'], 'auto');
+export const storeType = word(['PEM', 'PKCS12', 'JKS', 'BCFKS', 'auto'], 'auto');
 
 const storeRows = (row: typeof property) => ({
   keyStore: row(
@@ -138,7 +138,7 @@ type Prefixed<P extends string, T> = { readonly [N in keyof T & string as `${P}.
 
 export type TlsPrefix = Parameters<typeof tlsRows>[0];
 type TlsValues = { readonly [N in keyof TlsRows]: TlsRows[N] extends Setting<infer T> ? T : never };
-export type TlsSettings = TlsValues & { readonly prefix: TlsPrefix };
+export type TlsSettings = TlsValues & { readonly prefix: TlsPrefix | 'metricsProvider.ssl' };
 
 const prefixed = <P extends TlsPrefix>(prefix: P): Prefixed<P, TlsRows> =>
   Object.fromEntries(Object.entries(tlsRows(prefix)).map(([name, row]) => [`${prefix}.${name}`, row])) as Prefixed<
@@ -146,10 +146,14 @@ const prefixed = <P extends TlsPrefix>(prefix: P): Prefixed<P, TlsRows> =>
     TlsRows
   >;
 
-/** Extracts the `ssl.*` or `ssl.quorum.*` settings from the configuration. */
-export function tlsSettingsOf(config: Prefixed<TlsPrefix, TlsValues>, prefix: TlsPrefix): TlsSettings {
-  const names = Object.keys(tlsRows(prefix)) as (keyof TlsRows)[];
-  return { ...(Object.fromEntries(names.map((name) => [name, config[`${prefix}.${name}`]])) as TlsValues), prefix };
+/** Extracts the TLS settings below a prefix. Those that the metrics port lacks get their defaults. */
+export function tlsSettingsOf(config: Prefixed<TlsPrefix, TlsValues>, prefix: TlsSettings['prefix']): TlsSettings {
+  const values: Readonly<Record<string, unknown>> = config;
+  const entries = Object.entries(tlsRows('ssl')).map(([name, row]) => [
+    name,
+    values[`${prefix}.${name}`] ?? row.fallback,
+  ]);
+  return { ...(Object.fromEntries(entries) as TlsValues), prefix };
 }
 
 const reloads = 'when they change; open connections stay. Differs from Apache, where it is off.';

@@ -8,9 +8,11 @@ import {
   boolean,
   hash,
   integer,
+  intervalHours,
   list,
   path,
   port,
+  portOrOff,
   secret,
   text,
   threadCount,
@@ -20,6 +22,7 @@ import {
 import { cfg, ensemble, hot, plain, property, start } from './setting.ts';
 import type { Setting } from './setting.ts';
 import { consoleSettings } from './settings-console.ts';
+import { metricsTlsSettings } from './settings-metrics-tls.ts';
 import { ensembleSettings } from './settings-ensemble.ts';
 import { auditSettings, saslSettings, tlsSettings } from './settings-security.ts';
 import { telemetrySettings } from './settings-telemetry.ts';
@@ -73,10 +76,10 @@ const storage = {
   purgeIntervalHours: hot(
     cfg(
       'autopurge.purgeInterval',
-      integer({ min: 0, raisedToMin: true, unit: 'hours' }),
+      intervalHours,
       1,
-      'Interval between purges of old snapshots and logs; 0 disables purging. Differs from Apache, where it is ' +
-        'off by default, so disks fill up.',
+      'Interval between purges of old snapshots and logs, in hours unless it has a unit; 0 disables purging. ' +
+        'Differs from Apache, where it is off by default, so disks fill up.',
       { image: 'ZOO_AUTOPURGE_PURGEINTERVAL' },
     ),
   ),
@@ -297,7 +300,7 @@ const nodes = {
     'znode.container.maxNeverUsedIntervalMs',
     integer({ max: Number.MAX_SAFE_INTEGER, ...ms }),
     0,
-    'A container that never had a child is removed after this time; 0 is never.',
+    'A container that never had a child is removed after this time; 0 is never. ZooKeeper 3.10 defaults to 300000.',
   ),
 };
 
@@ -390,7 +393,7 @@ const operations = {
     { fallbackText: 'DefaultMetricsProvider' },
   ),
   metricsAddress: cfg('metricsProvider.httpHost', address, '0.0.0.0', 'Address of the metrics port.'),
-  metricsPort: cfg('metricsProvider.httpPort', port, 7000, 'Port for Prometheus metrics.'),
+  metricsPort: cfg('metricsProvider.httpPort', portOrOff, 7000, 'HTTP port for Prometheus metrics.'),
   metricsExportProcess: cfg('metricsProvider.exportJvmInfo', boolean, true, 'Also export process metrics.'),
   logLevel: hot(
     start('logLevel', word(['trace', 'debug', 'info', 'warn', 'error', 'fatal']), 'info', 'Minimum log level.', {
@@ -414,6 +417,7 @@ export const chapters = {
   'Kinds of nodes': nodes,
   'Access control': security,
   TLS: tlsSettings,
+  'TLS on the metrics port': metricsTlsSettings,
   SASL: saslSettings,
   'Audit log': auditSettings,
   'Operations and logging': operations,
@@ -433,6 +437,7 @@ export const settings = {
   ...saslSettings,
   ...auditSettings,
   ...operations,
+  ...metricsTlsSettings,
   ...consoleSettings,
   ...telemetrySettings,
   ...ensembleSettings,

@@ -41,6 +41,8 @@ export interface Kind<T> {
   readonly secret: boolean;
   /** Masks any secret in an invalid value before an error message quotes it. */
   redact?(text: string): string;
+  /** Formats a value so that `parse` accepts it. Default: `String`. */
+  format?(value: unknown): string;
   /** Parses the text of a setting; undefined if it is invalid. */
   parse(text: string): Parsed<T> | undefined;
 }
@@ -79,6 +81,26 @@ function integerOf(text: string): number | undefined {
   const [, sign, digits] = /^([+-]?)(\d{1,16}|0[xX][\da-fA-F]{1,13})$/.exec(text) ?? [];
   return digits === undefined ? undefined : Number(digits) * (sign === '-' ? -1 : 1);
 }
+
+const unitMs: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+
+/** An interval in hours, which may be a fraction if the text has a unit, as in ZooKeeper 3.10. 0 means never. */
+export const intervalHours: Kind<number> = {
+  ...kind('interval', 'a whole number of hours, or one with the unit ms, s, m, h or d, such as 10m', (text) => {
+    const [, count, unit] = /^([+-]?\d+)(ms|[smhd])$/.exec(text.toLowerCase()) ?? [text, text, 'h'];
+    const parsed = integer({ raisedToMin: true }).parse(count);
+    if (parsed === undefined) return undefined;
+    const ms = parsed.value * unitMs[unit];
+    if (ms > 0 && ms < unitMs['s']) return { value: 1 / 3600, notice: `${text} is too short, 1s is used` };
+    return ms > intMax * unitMs['h'] ? undefined : { ...parsed, value: ms / unitMs['h'] };
+  }),
+  format(hours: number) {
+    if (Number.isInteger(hours)) return String(hours);
+    const ms = Math.round(hours * unitMs['h']);
+    const [unit, size] = Object.entries(unitMs).find(([, size]) => ms % size === 0)!;
+    return `${ms / size}${unit}`;
+  },
+};
 
 /** Parses a number of worker threads. `auto` leaves one CPU core to the main thread. */
 export const threadCount: Kind<number> = kind('auto/integer', 'auto, or a whole number from 0 to 64', (text) =>
@@ -131,6 +153,10 @@ export const port: Kind<number> = kind('port', 'a port number from 0 to 65535', 
   const value = Number(text);
   return value <= 65535 ? { value } : undefined;
 });
+
+export const portOrOff: Kind<number> = kind('port', `${port.expects}, or -1 for none`, (text) =>
+  text === '-1' ? { value: -1 } : port.parse(text),
+);
 
 /** A host name or an IP address; brackets around IPv6 are dropped. */
 export const address: Kind<string> = kind('address', 'a host name or an IP address', (text) => {

@@ -226,7 +226,8 @@ export class CorralServer {
   async openAdmin(): Promise<readonly string[]> {
     if (this.#stopping !== undefined) return [];
     if (!this.config.adminEnabled && !this.config.metricsProvider.endsWith('PrometheusMetricsProvider')) return [];
-    const { startAdminServer, startMetricsServer } = await import('../http/admin/admin-server.ts');
+    const { startAdminServer, startMetricsServer, startSecureMetricsServer } =
+      await import('../http/admin/admin-server.ts');
     const onError = (error: unknown): void => this.#logger.error({ error: String(error) }, 'admin request failed');
     const tls = this.#security.adminTls;
     const https = tls && { tls, failed: handshakeReporter(this.#logger, 'admin port') };
@@ -245,7 +246,10 @@ export class CorralServer {
     }
     const options = { onError, warn: this.#logger.warn.bind(this.#logger), https, audit, ...this.#api?.adminOptions };
     const opening = [startAdminServer, startMetricsServer].map((open) => open(this.facts, options));
-    const opened = await Promise.allSettled(opening); // if one fails, the other still opens
+    const { metricsTls } = this.#security;
+    const metricsHttps = metricsTls && { tls: metricsTls, failed: handshakeReporter(this.#logger, 'metrics port') };
+    opening.push(startSecureMetricsServer(this.facts, { ...options, https: metricsHttps }));
+    const opened = await Promise.allSettled(opening); // if one fails, the others still open
     for (const one of opened) if (one.status === 'fulfilled' && one.value !== undefined) this.#admin.push(one.value);
     const failed = opened.find(({ status }) => status === 'rejected');
     if (failed?.status === 'rejected') throw failed.reason;

@@ -65,9 +65,9 @@ export function explainAdminError(failure: Failure, config: LoadedConfig['config
   const isMetrics =
     taken === undefined
       ? hostname === config.metricsAddress && hostname !== config.adminAddress
-      : taken === config.metricsPort && taken !== config.adminPort;
+      : [config.metricsPort, config.metricsHttpsPort].includes(taken) && taken !== config.adminPort;
   const [host, port] = isMetrics
-    ? ['metricsProvider.httpHost', 'metricsProvider.httpPort']
+    ? ['metricsProvider.httpHost', `metricsProvider.${taken === config.metricsHttpsPort ? 'https' : 'http'}Port`]
     : ['admin.serverAddress', 'admin.serverPort'];
   if (code === 'EADDRINUSE') return `port ${taken} is in use by another program; choose another ${port}`;
   if (code === 'EACCES') return `no permission to listen on port ${taken}; choose another ${port}, above 1023`;

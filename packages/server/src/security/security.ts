@@ -5,7 +5,7 @@ import { saslServices, systemNames } from '@corral/protocol';
 import type { Member, SaslAcceptor } from '@corral/protocol';
 import { warningDays } from '../cluster/checks.ts';
 import { isLoopback } from '../util/addresses.ts';
-import { hasAdminTls, hasClientTls, hasMemberTls } from '../config/check-security.ts';
+import { hasAdminTls, hasClientTls, hasMemberTls, hasMetricsTls } from '../config/check-security.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
@@ -37,6 +37,7 @@ export class Security {
   readonly clientTls: Tls | undefined;
   readonly memberTls: Tls | undefined;
   readonly adminTls: Tls | undefined;
+  readonly metricsTls: Tls | undefined;
   /** Begins the SASL exchange of a client. */
   readonly acceptSasl: (() => SaslAcceptor) | undefined;
   /** The names of the users that clients can log in as by SASL. */
@@ -55,6 +56,7 @@ export class Security {
     const hasPeerTls = ensemble !== undefined && hasMemberTls(config);
     this.#loaded = loaded;
     if (hasClientTls(config)) this.clientTls = this.#tls(tlsSettingsOf(config, 'ssl'), config.certReload);
+    if (hasMetricsTls(config)) this.metricsTls = this.#tls(metricsTlsOf(config), true);
     if (hasPeerTls || hasAdminTls(config)) {
       const tls = this.#tls(tlsSettingsOf(config, 'ssl.quorum'), config.quorumCertReload);
       if (hasPeerTls) this.memberTls = tls;
@@ -222,6 +224,13 @@ export class Security {
       ...(this.isOpenEnsemble ? [openEnsemble] : []),
     ];
   }
+}
+
+function metricsTlsOf(config: Config): TlsSettings {
+  const settings = tlsSettingsOf(config, 'metricsProvider.ssl');
+  if (config['metricsProvider.ssl.needsClientAuth']) return { ...settings, clientAuth: 'need' };
+  const wants = config['metricsProvider.ssl.wantsClientAuth'] && settings.trustStore !== undefined;
+  return { ...settings, clientAuth: wants ? 'want' : 'none' };
 }
 
 const openEnsemble =

@@ -40,6 +40,7 @@ import type { AuditLog } from '../security/audit-log.ts';
 import type { Security } from '../security/security.ts';
 import type { SessionHistory } from '../sessions/history.ts';
 import { SessionReports } from '../sessions/reports.ts';
+import { shedConnections } from './shed.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
 import { connectionStatus } from './connection-status.ts';
@@ -63,6 +64,7 @@ interface StatusSources {
 export class HostStatus implements ServerStatus {
   readonly settings: LiveSettings;
   readonly sessions: SessionReports;
+  readonly shedConnections = (percentage: number) => shedConnections(this.#host, this.#listener, percentage);
   readonly initialConfiguration: string;
   readonly labels: ServerStatus['labels'];
   readonly version = compatibleVersion;

@@ -184,6 +184,8 @@ export interface ServerStatus extends MetricsSource {
   readonly security: Pick<Security, 'warnings' | 'daysLeft' | 'adminTls'>;
   traceMask(): bigint;
   setTraceMask(mask: bigint): void;
+  /** Closes this share of the client connections, and returns their number. The sessions stay. */
+  shedConnections(percentage: number): Promise<number>;
   resetConnectionStats(): void;
   /** Resets latencies and packet counts. The caller resets `metrics`. */
   resetServerStats(): void;

@@ -41,4 +41,10 @@ it('autopurge.purgeInterval switches purges on, and autopurge.snapRetainCount sa
     await until(() => purges() > before);
     expect(snapshots()).toBe(keep);
   }
+  settings.change({ 'autopurge.purgeInterval': '1s' });
+  for (const path of ['/first', '/second']) {
+    await client.create(path, '');
+    await host.storeSnapshot();
+    await until(() => snapshots() === 3);
+  }
 });

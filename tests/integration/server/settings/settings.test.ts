@@ -10,6 +10,7 @@ import { clusterProofs } from './cluster.ts';
 import { consoleProofs } from './console.ts';
 import { coreProofs } from './core.ts';
 import { kerberosProofs } from './kerberos.ts';
+import { metricsTlsProofs } from './metrics-tls.ts';
 import { processProofs } from './process.ts';
 import { changedLater } from './proof.ts';
 import type { Proof, Proofs } from './proof.ts';
@@ -22,6 +23,7 @@ const proofs: Proofs = {
   ...coreProofs,
   ...clusterProofs,
   ...processProofs,
+  ...metricsTlsProofs,
   ...tlsProofs,
   ...saslProofs,
   ...kerberosProofs,
@@ -124,7 +126,6 @@ const bounds: Readonly<Record<string, readonly [least: number, largest: number, 
   'otel.tracesPerSecond': [1, intMax, 'refused'],
   'audit.filesKept': [1, 1000, 'refused'],
   clientPortListenBacklog: [-1, 65_535, 'refused'],
-  'autopurge.purgeInterval': [0, intMax, 'raised'],
   'autopurge.snapRetainCount': [3, intMax, 'raised'],
   'history.retainHours': [0, intMax, 'refused'],
   'history.maxSizeInMb': [0, intMax, 'refused'],
@@ -151,7 +152,8 @@ const bounds: Readonly<Record<string, readonly [least: number, largest: number, 
   'znode.container.maxNeverUsedIntervalMs': [0, Number.MAX_SAFE_INTEGER, 'refused'],
   'admin.serverPort': [0, 65_535, 'refused'],
   'admin.rateLimiterIntervalInMS': [0, intMax, 'refused'],
-  'metricsProvider.httpPort': [0, 65_535, 'refused'],
+  'metricsProvider.httpPort': [-1, 65_535, 'refused'],
+  'metricsProvider.httpsPort': [0, 65_535, 'refused'],
   initLimit: [0, intMax, 'refused'],
   syncLimit: [0, intMax, 'refused'],
   connectToLearnerMasterLimit: [0, intMax, 'raised'],

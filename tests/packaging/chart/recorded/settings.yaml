@@ -14,7 +14,7 @@ ConfigMap/corral > data > zoo.cfg:
     - maxSessionTimeout=12000000
     - 4lw.commands.whitelist=*
     - autopurge.snapRetainCount=3
-    - autopurge.purgeInterval=12
+    - autopurge.purgeInterval=12m
     - threads=auto
     - extendedTypesEnabled=true
 StatefulSet/corral > spec > template > spec:

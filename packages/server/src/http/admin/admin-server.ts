@@ -37,7 +37,7 @@ import type { Caller, Outcome } from './snapshot-commands.ts';
 export interface AdminOptions {
   /** Receives the details of internal errors, which callers do not see. */
   readonly onError?: (error: unknown) => void;
-  /** Logs a refused request, at most once a minute for each address and reason. */
+  /** Logs shed connections and refused requests. */
   readonly warn?: Warn;
   readonly https?: Pick<HttpsOptions, 'tls' | 'failed'> | undefined;
   /** Called for every command that needs an identity. */
@@ -81,29 +81,47 @@ export async function startAdminServer(
   if (!adminEnabled) return undefined;
   const app = await buildAdminApp(facts, options);
   if (options.https === undefined) return listen(app, adminAddress, adminPort);
-  const handshakes = serveHttps(app.server, {
+  return listenSecurely(app, adminAddress, adminPort, {
     ...options.https,
     isUnified: !facts.config.adminForceHttps,
-    max: limits.connectionsMax,
-    timeoutMs: limits.headMsMax,
     plainAccepted: () => facts.metrics.counter('insecure_admin_count').add(1),
   });
+}
+
+/** Opens the HTTP port of the Prometheus provider, unless it is disabled or shared with HTTPS. */
+export async function startMetricsServer(
+  facts: ServerStatus,
+  options: AdminOptions = {},
+): Promise<AdminServer | undefined> {
+  const { metricsProvider, metricsAddress, metricsPort, metricsHttpsPort } = facts.config;
+  if (!isPrometheusProvider(metricsProvider) || metricsPort < 0 || metricsPort === metricsHttpsPort) return undefined;
+  return listen(await buildMetricsApp(facts, options), metricsAddress, metricsPort);
+}
+
+/** Opens the HTTPS port of the Prometheus provider. It accepts HTTP too if both settings name the same port. */
+export async function startSecureMetricsServer(
+  facts: ServerStatus,
+  options: AdminOptions,
+): Promise<AdminServer | undefined> {
+  const { metricsAddress, metricsPort, metricsHttpsPort } = facts.config;
+  if (options.https === undefined || metricsHttpsPort === undefined) return undefined;
+  const https = { ...options.https, isUnified: metricsPort === metricsHttpsPort, plainAccepted: () => undefined };
+  return listenSecurely(await buildMetricsApp(facts, options), metricsAddress, metricsHttpsPort, https);
+}
+
+async function listenSecurely(
+  app: FastifyInstance,
+  host: string,
+  port: number,
+  https: Omit<HttpsOptions, 'max' | 'timeoutMs'>,
+): Promise<AdminServer> {
+  const handshakes = serveHttps(app.server, { ...https, max: limits.connectionsMax, timeoutMs: limits.headMsMax });
   app.addHook('preClose', (done) => {
     handshakes.abortAll();
     done();
   });
   // Bind one resolved address: given `localhost`, Fastify would listen on both IPv4 and IPv6, with TLS on only one.
-  return listen(app, (await addressesToBind(adminAddress))[0] ?? adminAddress, adminPort, 'https');
-}
-
-/** Opens the port of the Prometheus provider, if the configuration names that provider. */
-export async function startMetricsServer(
-  facts: ServerStatus,
-  options: AdminOptions = {},
-): Promise<AdminServer | undefined> {
-  const { metricsProvider, metricsAddress, metricsPort } = facts.config;
-  if (!isPrometheusProvider(metricsProvider)) return undefined;
-  return listen(await buildMetricsApp(facts, options), metricsAddress, metricsPort);
+  return listen(app, (await addressesToBind(host))[0] ?? host, port, 'https');
 }
 
 async function listen(app: FastifyInstance, host: string, port: number, scheme = 'http'): Promise<AdminServer> {
@@ -219,6 +237,7 @@ function checkBody(name: string, { method, headers }: FastifyRequest): void {
   const { 'content-length': length = '0', 'transfer-encoding': chunked, 'content-type': type = '' } = headers;
   const isEmpty = method !== 'POST' || (length === '0' && chunked === undefined);
   if (isEmpty || /^application\/octet-stream *(;|$)/i.test(type)) return;
+  if (name === 'shed_connections') return;
   if (name !== 'restore') throw new Refusal(415, `${name} takes no body: put its parameters in the query string`);
   if (isFromBrowser(headers) || /^multipart\//i.test(type))
     throw new Refusal(415, 'restore takes the snapshot as the whole body, with Content-Type: application/octet-stream');
@@ -273,7 +292,9 @@ async function serveCommand(
       limiter,
       options.onError ?? (() => undefined),
     );
-    options.audit?.(auditEventOf(primary, caller, outcome));
+    const detail = outcome.kind === 'fields' ? outcome.detail : undefined;
+    if (detail !== undefined) options.warn?.({ command: primary, address: callerAddress }, detail);
+    options.audit?.({ ...auditEventOf(primary, caller, outcome), ...(detail !== undefined && { detail }) });
     return sendOutcome(reply, guarded.name, outcome);
   }
   const method = command?.guard === 'changes' ? 'POST' : 'GET';

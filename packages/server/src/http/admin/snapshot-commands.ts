@@ -7,6 +7,7 @@ import type { Authorization, Credential, ServerStatus, TakenSnapshot } from '../
 import { tooManyGuesses } from '../../security/login-throttle.ts';
 import type { Fields } from './json.ts';
 import { serveStoredSnapshots } from './stored-snapshots.ts';
+import { readPercentage } from './shed-request.ts';
 
 export const privileged = [
   { name: 'hand_over', meaning: 'Transfers leadership to another member. Not in Apache.', aliases: [], method: 'POST' },
@@ -14,6 +15,12 @@ export const privileged = [
     name: 'restore',
     meaning: 'Replaces the tree of a standalone server by the snapshot in the body.',
     aliases: ['rest'],
+    method: 'POST',
+  },
+  {
+    name: 'shed_connections',
+    meaning: 'Closes a share of the client connections; their sessions stay. Takes the body `{"percentage": 25}`.',
+    aliases: ['shed'],
     method: 'POST',
   },
   {
@@ -52,12 +59,18 @@ export interface PrivilegedCall extends Caller {
   readonly name: PrivilegedName;
   readonly method: string;
   readonly query: Readonly<Record<string, string>>;
-  /** The snapshot to restore. */
+  /** The request body, such as the snapshot to restore. */
   readonly body: AsyncIterable<Uint8Array> | undefined;
 }
 
 export type Outcome =
-  | { readonly kind: 'fields'; readonly fields: Fields; readonly headers?: Readonly<Record<string, string>> }
+  | {
+      readonly kind: 'fields';
+      readonly fields: Fields;
+      readonly headers?: Readonly<Record<string, string>>;
+      /** Describes the change for the server log and the audit log. */
+      readonly detail?: string;
+    }
   | { readonly kind: 'refused'; readonly status: number; readonly error: string }
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly headers: Readonly<Record<string, string>> }
   | {
@@ -101,6 +114,7 @@ export async function runPrivileged(
   if (verdict !== 'granted' && !isReader) return refusals[verdict];
   const row = privileged.find((candidate) => candidate.name === call.name);
   if (row?.method !== call.method) return refused(500, `${call.name} needs the method ${row?.method ?? 'of its kind'}`);
+  if (call.name === 'shed_connections') return shed(facts, call.body);
   if (call.name === 'hand_over') return handOver(facts, limiter);
   if (call.name === 'txn_log') return txnLog(facts, call.query);
   const { config, metrics } = facts;
@@ -126,6 +140,14 @@ export async function runPrivileged(
     const reason = error instanceof ProtocolError ? `: ${error.message}` : '; the server log has the reason';
     return refused(500, `${call.name} failed${reason}`);
   }
+}
+
+async function shed(facts: ServerStatus, body: PrivilegedCall['body']): Promise<Outcome> {
+  const percentage = await readPercentage(body);
+  if (typeof percentage === 'string') return refused(400, percentage);
+  const count = await facts.shedConnections(percentage);
+  const fields = { connections_shed: count, percentage_requested: percentage };
+  return { kind: 'fields', fields, detail: `an operator closed ${percentage}% of the client connections: ${count}` };
 }
 
 export function checkIdentity(facts: ServerStatus, call: Caller): Outcome | undefined {

@@ -85,6 +85,7 @@ export function fakeStatus(argv: readonly string[] = [], changes: Partial<Server
     setTraceMask: (mask) => {
       traceMask = mask;
     },
+    shedConnections: unimplemented,
     resetConnectionStats: () => calls.push('resetConnectionStats'),
     resetServerStats: () => calls.push('resetServerStats'),
     authorize: ({ scheme, credential, address }) => {
