@@ -213,6 +213,8 @@ const beginWithPath = new Set<unknown>([
   records.watchTypeRequest,
   records.addWatchRequest,
   records.ephemeralsRequest,
+  ops.filteredList.request,
+  ops.listWithData.request,
 ]);
 
 /** The path of an answered read. The core has already decoded the request, so the field is well-formed. */
