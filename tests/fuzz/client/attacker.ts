@@ -14,6 +14,9 @@ const batch = 40;
 const lastXid = 0x5eed0001;
 const last = frame(int(lastXid), int(op.sync), body.path('/'));
 
+/** Selects ClickHouse Keeper's form of multiRead. */
+const readFlags = frame(int(1), int(op.getData), body.pathWatch('/keeper/feature_flags'));
+
 interface AttackerOptions {
   readonly port: number;
   readonly random: Random;
@@ -49,6 +52,7 @@ export class Attacker {
   async run(enough: () => boolean): Promise<void> {
     while (!enough()) {
       if (this.random.chance(0.12)) await this.attackHandshake();
+      else if (this.seeds.hasKeeper && this.random.chance(0.2)) await this.attackWideXids();
       else await this.attackSession();
     }
   }
@@ -61,10 +65,25 @@ export class Attacker {
     await this.exchange(Buffer.concat([start, ...rest]), { waitMs: 15 });
   }
 
+  /** ClickHouse's handshake for 64-bit xids, followed by damaged frames that mostly have such an xid. */
+  async attackWideXids() {
+    const { random, seeds } = this;
+    const hello = [
+      int(45),
+      int(random.pick([11, 11, 11, 12])),
+      Buffer.of(0),
+      connectRequest({ timeout: 1000 }).subarray(8),
+    ];
+    const frames = Array.from({ length: batch }, () =>
+      frame(random.bytes(random.chance(0.97) ? 4 : 0), damagedBody(random, seeds).subarray(4)),
+    );
+    await this.exchange(Buffer.concat([...hello, ...frames, frame(int(lastXid), last.subarray(4))]), { waitMs: 4000 });
+  }
+
   async attackSession() {
     const old = this.session;
     const hello = connectRequest({ timeout: 1000, ...(old && { sessionId: old.id, password: old.password }) });
-    const frames: Buffer[] = [];
+    const frames = this.seeds.hasKeeper && this.random.chance(0.7) ? [readFlags] : [];
     const count = 1 + this.random.below(batch);
     while (frames.length < count) frames.push(damagedBody(this.random, this.seeds));
     const broken = this.random.chance(0.15);

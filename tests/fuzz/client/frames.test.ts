@@ -55,15 +55,24 @@ async function reset(wire: Wire): Promise<void> {
 const onThreads = await threaded();
 const variants = [
   { name: 'plain', count: frames },
+  { name: "with Keeper's extensions", count: frames / 2, hasKeeper: true },
   { name: 'with threads', count: frames / 4, threads: 2 },
   { name: 'behind TLS, with SASL and the audit log', count: frames / 4, isSecure: true },
+  {
+    name: "with Keeper's extensions, threads and the audit log",
+    count: frames / 4,
+    threads: 2,
+    isSecure: true,
+    hasKeeper: true,
+  },
 ];
 
-test.each(isFull ? variants : variants.slice(0, 1))('$count frames: $name', async ({ count, threads, isSecure }) => {
+test.each(isFull ? variants : variants.slice(0, 2))('$count frames: $name', async (variant) => {
+  const { count, threads, isSecure, hasKeeper } = variant;
   const security = isSecure ? await secured() : undefined;
   const server = await startServer({
     kind,
-    settings: { ...settings, ...(threads && onThreads), ...security?.settings },
+    settings: { ...settings, ...(threads && onThreads), 'keeper.extensions': hasKeeper, ...security?.settings },
   });
   const port = (await security?.tunnel(server.port)) ?? server.port;
   await asSuper(server, createProtected);
@@ -74,7 +83,7 @@ test.each(isFull ? variants : variants.slice(0, 1))('$count frames: $name', asyn
 
   const attackers = Array.from({ length: 10 }, (_, index) => {
     const random = new Random((seed + (threads ?? 0)) * 1000 + index);
-    const seeds = new Seeds(random, kind === 'corral' ? [] : [op.createTtl]);
+    const seeds = new Seeds(random, kind === 'corral' ? [] : [op.createTtl], hasKeeper);
     return new Attacker({ port, random, seeds, protectedSession: bystander.sessionId });
   });
   const sum = (key: keyof Attacker['stats']) => attackers.reduce((total, { stats }) => total + stats[key], 0);

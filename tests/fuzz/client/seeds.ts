@@ -2,7 +2,7 @@
 
 import type { Random } from '../../harness/random.ts';
 import { bool, bytes, int, long, text, vector } from '../../harness/wire/jute.ts';
-import { body, op } from '../../harness/wire/wire.ts';
+import { body, keeperOp, op } from '../../harness/wire/wire.ts';
 import type { Wire } from '../../harness/wire/wire.ts';
 
 const raw = (...values: readonly number[]) => bytes(Buffer.from(values));
@@ -30,17 +30,29 @@ export class Seeds {
   readonly random: Random;
   readonly types: readonly number[];
   readonly writes: readonly number[];
+  readonly reads: readonly number[] = [op.getData, op.getChildren];
+  /** True if the server has ClickHouse Keeper's extensions. */
+  readonly hasKeeper: boolean;
 
   /** `without` names opcodes to leave out: Apache's server dies of a damaged createTTL. */
-  constructor(random: Random, without: readonly number[] = []) {
+  constructor(random: Random, without: readonly number[] = [], hasKeeper = false) {
     this.random = random;
     this.types = opcodes.filter((type) => !without.includes(type));
     this.writes = writeTypes.filter((type) => !without.includes(type));
+    this.hasKeeper = hasKeeper;
+    if (!hasKeeper) return;
+    const { filteredList, listWithData, ...writes } = keeperOp;
+    const frequent = [...Object.values(keeperOp), op.multi, op.multiRead];
+    this.types = [...this.types, ...frequent.flatMap((type) => new Array<number>(40).fill(type))];
+    this.writes = [...this.writes, ...Object.values(writes)];
+    this.reads = [...this.reads, op.exists, op.getChildren2, filteredList, listWithData];
   }
 
   path(): Buffer {
     const { random } = this;
     if (random.chance(0.15)) return random.pick(nastyTexts);
+    if (this.hasKeeper && random.chance(0.1))
+      return text(random.pick(['/keeper', '/keeper/', '/keeper/api_version', '/control']));
     const depth = 1 + random.below(3);
     let path = '/fuzz';
     for (let at = 0; at < depth; at += 1) path += `/${'abcdefgh'[random.below(8)]}${random.below(6)}`;
@@ -153,7 +165,7 @@ const makers: Readonly<Record<number, Maker>> = {
   [op.sync]: (s) => [s.path()],
   [op.check]: (s) => [s.path(), s.number(-1)],
   [op.multi]: (s) => [s.multi(s.writes)],
-  [op.multiRead]: (s) => [s.multi([op.getData, op.getChildren])],
+  [op.multiRead]: (s) => [s.multi(s.reads)],
   [op.reconfig]: (s) => [s.path(), s.path(), s.path(), s.long(-1n)],
   [op.checkWatches]: (s) => [s.path(), s.number(3)],
   [op.removeWatches]: (s) => [s.path(), s.number(3)],
@@ -166,6 +178,13 @@ const makers: Readonly<Record<number, Maker>> = {
   [op.getAllChildrenNumber]: (s) => [s.path()],
   [op.addWatch]: (s) => [s.path(), s.number(1)],
   [op.createSession]: (s) => [s.number(10_000)],
+  [keeperOp.filteredList]: (s) => [s.path(), s.flag(), Buffer.of(s.random.below(4))],
+  [keeperOp.checkNotExists]: (s) => [s.path(), s.number(-1)],
+  [keeperOp.createIfNotExists]: (s) => [s.create()],
+  [keeperOp.removeRecursive]: (s) => [s.path(), s.number(1000)],
+  [keeperOp.checkStat]: (s) => [s.path(), s.number(-1), s.long(-1n), Buffer.alloc(60, 0xff)],
+  [keeperOp.tryRemove]: (s) => [s.path(), s.number(-1)],
+  [keeperOp.listWithData]: (s) => [s.record(keeperOp.filteredList), s.flag(), s.flag()],
 };
 
 /** Every opcode; those that end the connection even when well-formed come up less often. */

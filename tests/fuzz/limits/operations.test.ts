@@ -6,12 +6,13 @@ import { describe, expect, test } from 'vitest';
 import { isFull } from '../../harness/tier.ts';
 import { Campaign } from './campaign.ts';
 import { command, operations, word } from './forms.ts';
+import { keeperForms } from './keeper-forms.ts';
 
-const formsOf = (names: readonly string[]) =>
-  names.flatMap((name) => operations[name].map((form) => [name, form.what, form] as const));
+const formsOf = (names: readonly string[], forms = operations) =>
+  names.flatMap((name) => forms[name].map((form) => [name, form.what, form] as const));
 
 test('every operation has a form', () => {
-  expect(Object.keys(opcodes).filter((name) => !(operations[name]?.length > 0))).toEqual([]);
+  expect(Object.keys(opcodes).filter((name) => !(operations[name]?.length > 0) && !(name in keeperForms))).toEqual([]);
 });
 
 describe('a standalone server', () => {
@@ -26,6 +27,11 @@ describe('a standalone server', () => {
     expect(commands).toContain('stats');
     for (const name of isFull ? commands : ['stats']) await campaign.run(command(name));
   });
+});
+
+describe.each(isFull ? [1] : [])("a server with Keeper's extensions", (servers) => {
+  const campaign = new Campaign(servers, { 'keeper.extensions': true });
+  test.each(formsOf(Object.keys(keeperForms), keeperForms))('%s: %s', (_name, _what, form) => campaign.run(form));
 });
 
 describe.each(isFull ? [3] : [])('an ensemble of %d', (servers) => {

@@ -40,6 +40,17 @@ export const op = {
   close: -11,
 };
 
+/** ClickHouse Keeper's operations, which need keeper.extensions=true. */
+export const keeperOp = {
+  filteredList: 500,
+  checkNotExists: 501,
+  createIfNotExists: 502,
+  removeRecursive: 503,
+  checkStat: 504,
+  tryRemove: 505,
+  listWithData: 506,
+};
+
 /** A session to take over. */
 export interface SessionRef {
   readonly sessionId?: bigint | undefined;

@@ -125,7 +125,7 @@ describe('the handshake', () => {
       `${long(-2)} ${long(2)} ${int(0)}`,
     ];
     expect(exchange(...requests)).toBe(replies.map(framed).join(''));
-    expect(world.replica.cacheSource.isQuiet(client.id)).toBe(false);
+    expect(world.replica.cacheSource?.isQuiet(client.id)).toBe(false);
     expect(exchange(`${last} ${int(opcodes.closeSession)}`)).toBe(framed(`${last} ${long(3)} ${int(0)}`));
   });
 
