@@ -26,7 +26,7 @@ import type { Acl, AclName, AclResult, Children, Created, Data, DataInput, Ident
 import type { Root } from '../data/chroot.ts';
 import type { ClientState } from '../session/session-events.ts';
 import { update } from '../operations/update.ts';
-import { deleteTree, ensurePath, putData } from '../operations/recursive-ops.ts';
+import { childrenWithData, deleteTree, ensurePath, putData } from '../operations/recursive-ops.ts';
 import type { EnsurePathOptions, PutOptions } from '../operations/recursive-ops.ts';
 import type { UpdateOptions } from '../operations/update.ts';
 import type { Background } from '../connection/lifecycle.ts';
@@ -276,6 +276,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
+   * Reads every child, by name: in one request with `keeper.extensions=true`, else in one each, with its own `timeout`.
+   * @throws NoNodeError when the node does not exist
+   */
+  async childrenWithData(path: string, options: ReadOptions = {}): Promise<Map<string, Data>> {
+    return await childrenWithData(this.#view, path, this.#limited('childrenWithData', options));
+  }
+
+  /**
    * Reads the access control list of a node. Without the permission ADMIN, hashes in it are masked.
    * @throws NoNodeError when the node does not exist
    */
@@ -375,6 +383,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Deletes a node and everything below it. This takes several requests, so others may see a part of the tree meanwhile.
+   * With `keeper.extensions=true` on the server, it first tries to delete all nodes in one transaction.
    * `timeout` applies to each request.
    * @returns the number of deleted nodes, 0 when there was none
    */
@@ -468,12 +477,8 @@ export class Client implements AsyncDisposable {
    */
   async removeWatches(path: string, options: CallOptions & { readonly kind: RemoveKind }): Promise<void> {
     checkNeeded('removeWatches', options, 'kind');
-    await this.#view.watchManager.removeAll(
-      this.#view.root,
-      path,
-      options.kind,
-      this.#limited('removeWatches', options),
-    );
+    const { watchManager, root } = this.#view;
+    await watchManager.removeAll(root, path, options.kind, this.#limited('removeWatches', options));
   }
 
   // Operations on the ensemble

@@ -71,6 +71,8 @@ const methods: Readonly<Partial<Record<ZkErrorOp, string>>> = {
   setACL: 'setAcl',
   getEphemerals: 'ephemerals',
   getAllChildrenNumber: 'countDescendants',
+  removeRecursive: 'deleteTree',
+  listWithData: 'childrenWithData',
 };
 const methodOf = (op: ZkErrorOp): string => methods[op] ?? op;
 

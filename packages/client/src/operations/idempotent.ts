@@ -58,7 +58,7 @@ const readCall = (full: string, path: string) =>
   });
 
 /** Retries a write after connection loss. If a retry fails, `wasOurs` returns the first attempt's result, or null. */
-async function repeated<T>(
+export async function repeated<T>(
   view: View,
   call: CallSpec<T>,
   options: CallOptions,

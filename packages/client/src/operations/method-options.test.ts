@@ -13,6 +13,7 @@ const methods: Readonly<Record<string, (client: Client, options: never) => unkno
   getText: (client, options) => client.getText('/a', options),
   exists: (client, options) => client.exists('/a', options),
   children: (client, options) => client.children('/a', options),
+  childrenWithData: (client, options) => client.childrenWithData('/a', options),
   getAcl: (client, options) => client.getAcl('/a', options),
   sync: (client, options) => client.sync('/a', options),
   ephemerals: (client, options) => client.ephemerals('/a', options),

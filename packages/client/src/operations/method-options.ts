@@ -27,6 +27,7 @@ const known = {
   getText: { ...read, ...watch },
   exists: { ...read, ...watch },
   children: { ...read, ...watch },
+  childrenWithData: read,
   getAcl: read,
   sync: call,
   ephemerals: read,
@@ -59,8 +60,8 @@ const known = {
 const shared = Object.assign({}, ...Object.values(known), made, {
   signal: { ...kinds.signal, ignored: true },
 }) as Checks;
-/** Methods that reject the options of other methods, because ignoring `version`, `mode` or `ttl` would be unsafe. */
-const strict = ['put', 'ensurePath', 'deleteTree', 'reconfig'];
+/** Methods that reject the options of other methods, because ignoring `version`, `mode` or `watch` would be unsafe. */
+const strict = ['put', 'ensurePath', 'deleteTree', 'childrenWithData', 'reconfig'];
 const accepted = Object.fromEntries(
   Object.entries(known).map(([method, own]) => [method, strict.includes(method) ? own : { ...shared, ...own }]),
 );

@@ -128,6 +128,14 @@ const multiCall = <Results>(parts: readonly Part[]): CallSpec<Results> => ({
   watcher: null,
 });
 
+/** Keeper's recursive delete of at most `limit` nodes. The check makes it fail if the node is already gone. */
+export function removeRecursiveCall(root: Root, path: string, limit: number): CallSpec<unknown[]> {
+  const request = { path: root.full(path), version: -1, limit };
+  const parts = (['check', 'removeRecursive'] as const).map((op) => part(op, path, request, () => undefined));
+  // Its own name keeps a refusal from marking all multis as unsupported.
+  return { ...multiCall(parts), op: 'removeRecursive', path };
+}
+
 /** Operations that servers before 3.5 accept in a transaction. */
 const plainOps: ReadonlySet<OpName> = new Set<OpName>(['create', 'setData', 'delete', 'check']);
 
@@ -209,8 +217,9 @@ function decodeReads(from: JuteReader, parts: readonly Part[], answer: Answer): 
   const results: Settled<unknown>[] = [];
   for (let header = records.multiHeader.read(from); !header.done; header = records.multiHeader.read(from)) {
     const entry = parts[results.length];
-    if (header.type === errorType) {
-      const { err } = records.errorResponse.read(from);
+    if (header.type === errorType || header.err !== errorCodes.Ok) {
+      // In ClickHouse Keeper's form, a failed read keeps its opcode and has no body.
+      const { err } = header.type === errorType ? records.errorResponse.read(from) : header;
       results.push({ ok: false, error: serverError(err, { op: entry?.op ?? 'multiRead', path: entry?.path ?? null }) });
     } else results.push({ ok: true, value: entry?.decode(from, answer) });
   }

@@ -1,17 +1,19 @@
-// Operations that take several requests: put, ensurePath and deleteTree. Each step can be retried, so they tolerate
-// connection loss and concurrent writes.
+// Operations that take several requests: put, ensurePath, deleteTree and childrenWithData. Each step can be retried,
+// so they tolerate connection loss and concurrent writes.
 
 import type { CallOptions } from '../connection/connection.ts';
-import type { Acl, AclName, DataInput, Stat } from '../data/results.ts';
+import type { Acl, AclName, Data, DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { isAmbiguousLoss } from './ambiguous-write.ts';
 import { createNode } from './create.ts';
 import type { ParentOptions } from './create.ts';
 import { deleteNode, setData } from './idempotent.ts';
 import type { RepeatOptions } from './idempotent.ts';
-import { exists, getChildren } from './reads.ts';
+import { deleteAtomically, listWithData } from './keeper.ts';
+import { exists, getChildren, getData, sync } from './reads.ts';
 import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
+import type { ReadOptions } from './consistency.ts';
 
 /** Options of `client.put`. */
 export interface PutOptions extends CallOptions, RepeatOptions, ParentOptions {
@@ -36,7 +38,7 @@ export interface EnsurePathOptions extends CallOptions {
   readonly mode?: 'container' | 'persistent' | undefined;
 }
 
-/** Maximum concurrent requests of one `deleteTree`. */
+/** Maximum concurrent requests of one operation. */
 const inFlightMax = 100;
 
 export async function putData(view: View, path: string, data: DataInput, options: PutOptions): Promise<Stat> {
@@ -88,13 +90,35 @@ export async function deleteTree(view: View, path: string, options: CallOptions)
     }
   };
   for (;;) {
+    const levels = await levelsOf(view, path, options);
+    const atOnce = levels.length > 1 ? await deleteAtomically(view, path, levels.flat().length, options) : undefined;
+    if (atOnce !== undefined) return deleted + atOnce;
     let isGone = true;
-    for (const level of (await levelsOf(view, path, options)).reverse()) {
+    for (const level of levels.reverse()) {
       isGone = (await inBatches(level, remove)).every(Boolean);
     }
     if (isGone) return deleted;
   }
 }
+
+export async function childrenWithData(view: View, path: string, given: ReadOptions): Promise<Map<string, Data>> {
+  const { consistency, ...options } = given;
+  if (consistency === 'linearizable') await sync(view, path, options);
+  const read = async (name: string): Promise<[string, Data][]> => {
+    try {
+      return [[name, await getData(view, childPath(path, name), options)]];
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return [];
+      throw error;
+    }
+  };
+  const entries =
+    (await listWithData(view, path, options)) ??
+    (await inBatches((await getChildren(view, path, options)).children, read)).flat();
+  return new Map(entries);
+}
+
+const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
 /** All paths of a tree by depth, topmost first. */
 async function levelsOf(view: View, path: string, options: CallOptions): Promise<string[][]> {
@@ -102,7 +126,7 @@ async function levelsOf(view: View, path: string, options: CallOptions): Promise
   const below = async (each: string): Promise<string[]> => {
     try {
       const { children } = await getChildren(view, each, options);
-      return children.map((name) => (each === '/' ? `/${name}` : `${each}/${name}`));
+      return children.map((name) => childPath(each, name));
     } catch (error) {
       if (ZkError.is(error, 'NoNode')) return [];
       throw error;
