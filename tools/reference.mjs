@@ -55,6 +55,7 @@ function operationsPage({ ops }) {
     '',
     'Every request of the client protocol. `since` is the first ZooKeeper release whose clients send it; the abbreviation',
     'is what the four-letter word `cons` shows as the last operation of a connection.',
+    'Operations marked `Keeper` are [extensions by ClickHouse](../guide/migrate/clickhouse.md), and need `keeper.extensions=true`.',
     '',
     ...sections,
   ].join('\n');
