@@ -11,14 +11,6 @@ const token = 'a-token-for-the-browser-test';
 const digest = (login: string) => `digest:${login.split(':')[0]}:${createHash('sha1').update(login).digest('base64')}`;
 const writeButtons = (tab: Tab) => tab.page.getByRole('button', { name: /^(Edit|New child|Delete)/ });
 
-async function logIn(tab: Tab, user: string, password: string): Promise<void> {
-  await tab.button('Log in').first().click();
-  await tab.page.getByLabel('User', { exact: true }).fill(user);
-  await tab.page.getByLabel('Password', { exact: true }).fill(password);
-  await tab.page.keyboard.press('Enter');
-  await tab.button('Log out').waitFor();
-}
-
 async function startWithUsers(): Promise<Running> {
   const users = `write ${digest('ada:secret')}; read ${digest('bob:secret')}`;
   const running = await start({ 'console.mode': 'read', 'console.users': users });
@@ -29,7 +21,7 @@ async function startWithUsers(): Promise<Running> {
 test('a read-only identity sees no write button, and a writer sees them after the login', async () => {
   const { server: at } = await startWithUsers();
   const tab = await open('tree?path=/app', { at });
-  await logIn(tab, 'bob', 'secret');
+  await tab.logIn('bob', 'secret');
   await tab.sees('read-only', 'header');
   for (const [view, text] of [
     ['data', 'plain'],
@@ -40,7 +32,7 @@ test('a read-only identity sees no write button, and a writer sees them after th
     expect(await writeButtons(tab).count(), `write buttons at ${view}`).toEqual(0);
   }
   await tab.button('Log out').click();
-  await logIn(tab, 'ada', 'secret');
+  await tab.logIn('ada', 'secret');
   await tab.button('Edit the ACL').waitFor();
   expect(await writeButtons(tab).count()).toEqual(4);
 });
@@ -49,7 +41,7 @@ test('a killed server brings a banner; the page recovers, and an edit survives',
   const { server: at, zk } = await startWithUsers();
   const tab = await open('tree?path=/app', { at });
   tab.expect(/ERR_(CONNECTION|INCOMPLETE|EMPTY)/, /status of (401|503)/);
-  await logIn(tab, 'ada', 'secret');
+  await tab.logIn('ada', 'secret');
   const reader = await open('tree?path=/app', { at });
   reader.expect(/ERR_(CONNECTION|INCOMPLETE|EMPTY)/, /status of (401|503)/);
   await tab.button('Edit').click();

@@ -66,3 +66,15 @@ test('a search and the space of a million nodes say what they leave out', async 
   await tab.visit('space?path=/wide');
   await tab.sees('Showing 50 of 100,000');
 });
+
+test('the editor changes one value in a megabyte of JSON', async ({ zk }) => {
+  const json = JSON.stringify(Array.from({ length: 30_000 }, (_, id) => ({ id, name: nameOf(id) })));
+  await zk.create('/json', json);
+  const tab = await open('tree?path=/json');
+  await tab.button('Edit').click();
+  await tab.page.locator('.cm-content').press('End');
+  await tab.page.keyboard.type('7,');
+  await tab.save();
+  await tab.page.getByRole('dialog').waitFor({ state: 'detached' });
+  assert((await zk.getText('/json')) === `[7,${json.slice(1)}`, 'more than the one value has changed');
+});

@@ -31,7 +31,7 @@ beforeAll(async () => {
   for (const member of ensemble.members) member.settings = { ...member.settings, 'console.members': consoles };
   await ensemble.start();
   leader = await ensemble.leader();
-  zk = await connect(leader.connectString, { sessionTimeout: 40_000 });
+  zk = await connect(leader.connectString, { name: 'billing-1', sessionTimeout: 40_000 });
   for (const path of ['/app', '/app/config', '/app/workers', '/other']) await zk.create(path, '{"replicas":3}');
 });
 
@@ -60,6 +60,7 @@ test('the live log follows, pauses, filters, and shows how a write was committed
   expect(await page.getByText('second').count()).toEqual(0);
   await tab.button('Resume').click();
   await tab.sees('second', 'table');
+  await tab.sees('billing-1', 'table');
   await inspect(tab, 'log');
 
   await page.getByRole('searchbox').fill('other/');
@@ -91,7 +92,20 @@ test('the watches are ranked, paged, and lead from a path to its sessions', asyn
   await tab.button('Load more').click();
   await tab.hasRows(121);
   await tab.page.locator('tbody').getByRole('link', { name: '2', exact: true }).click();
-  await tab.sees(`0x${zk.session!.id.toString(16)}`, 'table');
+  await tab.sees('billing-1', 'table');
+});
+
+test('a follower finds a client of the leader by name, with its address and watches', async () => {
+  const tab = await open('sessions?filter=BILLING', { at: ensemble.others(leader)[0] });
+  await tab.sees('122', 'table');
+  const [name, address, server] = await tab.page.getByRole('cell').allInnerTexts();
+  expect([name, address, server]).toEqual(['billing-1', expect.stringContaining('127.0.0.1:'), String(leader.sid)]);
+  await tab.page.getByRole('link', { name }).click();
+  await tab.sees('Session billing-1', 'h1');
+  await using reader = await connect(ensemble.others(leader)[1].connectString, { name: 'never-writes' });
+  await reader.exists('/');
+  await tab.visit('sessions?filter=never');
+  await tab.sees('never-writes', 'table');
 });
 
 test('the files are verified, and a backup is downloaded', async () => {

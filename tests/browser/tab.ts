@@ -83,6 +83,14 @@ export class Tab {
     await this.button('Save').click();
   }
 
+  async logIn(user: string, password: string): Promise<void> {
+    await this.button('Log in').first().click();
+    await this.page.getByLabel('User', { exact: true }).fill(user);
+    await this.page.getByLabel('Password', { exact: true }).fill(password);
+    await this.page.keyboard.press('Enter');
+    await this.button('Log out').waitFor();
+  }
+
   /** The button with exactly this name. */
   button(name: string): Locator {
     return this.page.getByRole('button', { name, exact: true });

@@ -159,6 +159,9 @@ test('hostile names and data are text on every page that shows them', async ({ z
   await tab.page.getByRole('treeitem', { name: 'gnp.exe' }).click();
   await tab.sees('<script>alert(2)</script>\\u001b[31m\\u200b');
   await tab.screenshot('tree-hostile');
+  await tab.button('Edit').click();
+  await tab.page.locator('.cm-specialChar').nth(1).waitFor();
+  await press(tab, 'Cancel');
   await zk.set(path, '<script>changed\u0007</script>');
   await tab.sees('changed\\u0007');
   const line = `console?line=ls+-R+/hostile`;

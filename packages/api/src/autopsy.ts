@@ -2,7 +2,7 @@
 // expires the session. verdict.ts combines them.
 
 import { z } from 'zod';
-import { count, sessionId, time, zxid } from './values.ts';
+import { clientLabel, count, sessionId, time, zxid } from './values.ts';
 
 const ms = z.number().min(0);
 const server = z.int().describe('A server id; 0 for a standalone server');
@@ -73,6 +73,7 @@ const lostNode = z.object({
 export const sessionSummary = z
   .object({
     id: sessionId,
+    client: clientLabel.nullish().describe('The label of the client, on whichever member; null if it is unknown'),
     timeoutMs: z.int(),
     local: z.boolean().describe('True for a local session, which no other server knows'),
     startedAt: time.nullable().describe('When the session began; null if that was before this server kept records'),

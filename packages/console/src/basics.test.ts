@@ -55,6 +55,15 @@ it('gives every chart a few ticks that cover its values and lie within its time 
   );
 });
 
+it('defines each class in one style sheet, because the sheet of a page stays after the user has left it', () => {
+  const directory = new URL('.', import.meta.url);
+  const classes = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.css') && !file.startsWith('explorer'))
+    .flatMap((file) => [...new Set(readFileSync(new URL(file, directory), 'utf8').match(/^\.[\w-]+(?= \{)/gm))]);
+  expect(classes).toContain('.bars');
+  expect(classes.filter((name, at) => classes.indexOf(name) !== at)).toEqual([]);
+});
+
 it('words an alert in Chinese, and takes no value for a placeholder', () => {
   const alert = { check: 'members', level: 'problem', text: 'English' } as const;
   const values = { id: 3, address: '{id}$&', state: 'unreachable', reason: 'constructor' };

@@ -3,10 +3,11 @@
 import type { Decision, Txn } from '@corral/api';
 import { api, me, nullOn } from '../api/client.ts';
 import { formatDuration, formatTime } from '../format.ts';
+import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { kinds, t } from '../strings/log.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { Badge, Facts, SessionLink } from '../ui/layout.tsx';
+import { Badge, Facts } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
 import { visible } from '../ui/safe.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
@@ -50,7 +51,7 @@ function Content({ txn }: { readonly txn: Txn }) {
         rows={[
           [t.kind, kinds[txn.kind]],
           [common.time, formatTime(txn.time)],
-          [common.session, txn.session === '0x0' ? t.server : <SessionLink id={txn.session} />],
+          [common.client, <SessionLink id={txn.session} client={txn.client} detailed />],
         ]}
       />
       <Changes txn={txn} whole />

@@ -3,6 +3,7 @@
 import type { Txn } from '@corral/api';
 import { formatClock } from '../format.ts';
 import { linkWith, setParams } from '../router.ts';
+import { clientName } from '../sessions/link.tsx';
 import { kinds, t } from '../strings/log.ts';
 import { toneOf } from './rows.tsx';
 
@@ -38,7 +39,7 @@ export function Lanes({ txns }: { readonly txns: readonly Txn[] }) {
     <div class="lanes">
       {own.map((id) => [
         <a class="mono" href={linkWith({ session: id })} title={t.onlySession}>
-          {id === '0x0' ? t.server : id}
+          {clientName(id, txns.find(({ session }) => session === id)!.client).slice(0, 32)}
         </a>,
         lane((session) => session === id),
       ])}

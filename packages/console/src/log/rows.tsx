@@ -1,11 +1,13 @@
 // A transaction as a row of a table.
 
 import type { Change, Txn } from '@corral/api';
-import { formatBytes, formatTime } from '../format.ts';
-import { linkWith } from '../router.ts';
+import { formatBytes, formatClock } from '../format.ts';
+import { link, linkWith } from '../router.ts';
+import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { kinds, t } from '../strings/log.ts';
-import { Badge, PathLink, SessionLink } from '../ui/layout.tsx';
+import { Ago } from '../ui/ago.tsx';
+import { Badge, PathLink } from '../ui/layout.tsx';
 import type { Tone } from '../ui/layout.tsx';
 import { Safe } from '../ui/safe.tsx';
 import type { Column } from '../ui/table.tsx';
@@ -60,6 +62,9 @@ export function Changes({ txn, whole = false }: { readonly txn: Txn; readonly wh
           {change.op !== txn.kind && <span>{kinds[change.op]}</span>}
           {change.path === null ? <span class="muted">{t.hiddenPath}</span> : <PathLink path={change.path} />}
           <Value change={change} whole={whole} />
+          {whole && change.path !== null && (
+            <a href={link('tree', { path: change.path, view: 'history' })}>{t.diffAndRestore}</a>
+          )}
         </div>
       ))}
       {txn.changesTotal > shown.length && <span class="muted">{t.moreChanges(txn.changesTotal - shown.length)}</span>}
@@ -77,8 +82,18 @@ export const txnColumns = (): Column<Txn>[] => [
       </a>
     ),
   },
-  { title: common.time, cell: ({ time }) => <span class="one-line">{formatTime(time)}</span> },
-  { title: common.session, cell: ({ session }) => (session === '0x0' ? t.server : <SessionLink id={session} />) },
+  {
+    title: common.time,
+    cell: ({ time }) => (
+      <span class="one-line">
+        {formatClock(time)}{' '}
+        <small class="muted">
+          <Ago time={time} />
+        </small>
+      </span>
+    ),
+  },
+  { title: common.client, cell: ({ session, client }) => <SessionLink id={session} client={client} /> },
   { title: t.kind, cell: (txn) => <Badge tone={toneOf(txn)}>{kinds[txn.kind]}</Badge> },
   { title: t.changes, cell: (txn) => <Changes txn={txn} /> },
 ];

@@ -6,9 +6,10 @@ import { api, nullOn } from '../api/client.ts';
 import { formatCount, formatDuration } from '../format.ts';
 import { joined } from '../paths.ts';
 import { link } from '../router.ts';
+import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { doubts, recipeNames, t } from '../strings/recipes.ts';
-import { Badge, Card, Facts, PathLink, SessionLink } from '../ui/layout.tsx';
+import { Badge, Card, Facts, PathLink } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
 import { visible } from '../ui/safe.tsx';
 import { Loaded } from '../ui/states.tsx';
@@ -145,7 +146,7 @@ function columnsFor({ kind }: Recipe, data: ReadonlyMap<string, string>): Column
       ),
     },
     { title: t.who, cell: (party) => <PathLink path={party.path} text={nameOf(party)} /> },
-    { title: common.session, cell: ({ stat }) => stat?.ephemeralOwner && <SessionLink id={stat.ephemeralOwner} /> },
+    { title: common.client, cell: ({ stat }) => stat?.ephemeralOwner && <SessionLink id={stat.ephemeralOwner} /> },
     { title: t.age, numeric: true, cell: ({ stat }) => stat && formatDuration(Math.max(0, Date.now() - stat.ctime)) },
     ...(['lock', 'rwLock', 'semaphore', 'election'].includes(kind) ? [token] : []),
   ];

@@ -1,6 +1,7 @@
 // The wait-for graph as a picture: sessions are round boxes, and locks are square ones.
 
 import { useState } from 'preact/hooks';
+import { clientName } from '../sessions/link.tsx';
 import { t } from '../strings/recipes.ts';
 import { Card, Notice } from '../ui/layout.tsx';
 import { visible } from '../ui/safe.tsx';
@@ -14,6 +15,7 @@ const [boxWidth, boxHeight] = [270, 30];
 const labelMax = 32;
 
 const middleOf = (row: number): number => (row + 0.5) * rowHeight;
+const shortened = (name: string): string => visible(name.length > labelMax ? `…${name.slice(1 - labelMax)}` : name);
 
 function Arrow({ edge: { waits, inCycle }, from, to, side }: Arc) {
   const down = Math.sign(to - from);
@@ -38,7 +40,9 @@ export function WaitForGraph({ edges: all }: { readonly edges: readonly Edge[] }
   const edges = all.slice(0, count);
   const { rows, arcs } = layOut(edges);
   const red = new Set(edges.flatMap(({ session, lock, inCycle }) => (inCycle ? [session, lock] : [])));
-  const words = edges.map(({ session, lock, waits }) => (waits ? t.waitsFor : t.heldBy)(session, visible(lock)));
+  const words = edges.map(({ session, lock, waits }) =>
+    (waits ? t.waitsFor : t.heldBy)(clientName(session), visible(lock)),
+  );
   const viewBox = `${-width / 2} 0 ${width} ${rows.length * rowHeight}`;
   return (
     <Card title={t.graph} hint={t.graphHint}>
@@ -57,7 +61,7 @@ export function WaitForGraph({ edges: all }: { readonly edges: readonly Edge[] }
               height={boxHeight}
               rx={name.startsWith('/') ? 4 : boxHeight / 2}
             />
-            <text>{visible(name.length > labelMax ? `…${name.slice(1 - labelMax)}` : name)}</text>
+            <text>{shortened(name.startsWith('/') ? name : clientName(name))}</text>
           </g>
         ))}
       </svg>

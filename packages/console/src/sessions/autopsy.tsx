@@ -44,9 +44,10 @@ export function Autopsy({ id }: { readonly id: string }) {
     <Page
       title={
         <>
-          {common.session} <Safe text={id} max={40} />
+          {common.session} <Safe text={session?.client?.name ?? id} max={64} />
         </>
       }
+      hint={session?.client && [id, session.client.address, ...session.client.identities].join(' · ')}
       actions={actions}
     >
       <Loaded of={found}>
@@ -202,7 +203,7 @@ function Timeline({ visits, outages, now, recordingSince, session: { startedAt, 
 }
 
 const visitColumns = (): Column<Visit>[] => [
-  { title: t.client, cell: (visit) => <Client {...visit} /> },
+  { title: t.address, cell: (visit) => <Client {...visit} /> },
   { title: t.connected, cell: ({ from }) => formatTime(from) },
   { title: t.lastHeard, cell: ({ lastHeardAt }) => formatClock(lastHeardAt) },
   {

@@ -9,11 +9,12 @@ import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
 import { states, t } from '../strings/sessions.ts';
 import { Ago } from '../ui/ago.tsx';
-import { Card, Filter, Page, SessionLink, Tabs, chosen } from '../ui/layout.tsx';
+import { Card, Filter, Page, Tabs, chosen } from '../ui/layout.tsx';
 import { usePaged } from '../ui/load.ts';
 import { PagedTable } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
 import { Autopsy } from './autopsy.tsx';
+import { SessionLink } from './link.tsx';
 import { LostNodes } from './lost-nodes.tsx';
 import { Client, Ending, Unheard } from './words.tsx';
 
@@ -66,6 +67,10 @@ const counted = (title: string, count: (session: SessionSummary) => number | nul
   cell: (session) => (count(session) === null ? '–' : formatCount(count(session)!)),
 });
 
+/** The client's open connection if a member has reported one, and otherwise the last that is known. */
+const connectionOf = ({ client, address, identities, inFlight }: SessionSummary) =>
+  client && inFlight === null ? client : { address: address ?? '–', identities };
+
 function columnsOf(areEnded: boolean, { now, recordingSince, server }: Listing): Column<SessionSummary>[] {
   const ended: Column<SessionSummary>[] = [
     { title: t.end, cell: ({ end }) => end && <Ending end={end} /> },
@@ -85,11 +90,10 @@ function columnsOf(areEnded: boolean, { now, recordingSince, server }: Listing):
     },
   ];
   return [
-    { title: common.session, cell: ({ id }) => <SessionLink id={id} /> },
+    { title: common.session, cell: ({ id, client }) => <SessionLink id={id} client={client?.name ? client : null} /> },
     {
-      title: t.client,
-      cell: ({ address, identities }) =>
-        address === null ? '–' : <Client address={address} identities={identities} />,
+      title: t.address,
+      cell: (session) => <Client {...connectionOf(session)} />,
     },
     ...(server === 0 ? [] : [counted(t.serverColumn, (session) => session.server)]),
     ...(areEnded ? ended : alive),

@@ -11,7 +11,13 @@ export function storyOf({ views, end }: Pick<Autopsy, 'views' | 'end'>) {
   const startedAt = sessions.find((one) => one.startedAt !== null)?.startedAt ?? null;
   const byTime = (a: { from: number }, b: { from: number }) => a.from - b.from;
   return {
-    session: { ...best, startedAt, end, lost: sessions.find(({ lost }) => lost)?.lost },
+    session: {
+      ...best,
+      startedAt,
+      end,
+      client: sessions.find(({ client }) => client)?.client,
+      lost: sessions.find(({ lost }) => lost)?.lost,
+    },
     visits: views.flatMap(({ server, visits }) => visits.map((visit) => ({ server, ...visit }))).sort(byTime),
     visitCount: views.reduce((sum, { visitCount }) => sum + visitCount, 0),
     moves: views.flatMap(({ moves }) => moves).sort((a, b) => a.at - b.at),

@@ -4,7 +4,7 @@ import type { RouteOutput } from '@corral/api';
 import { useState } from 'preact/hooks';
 import { api, urlWithLogin } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
-import { formatBytes, formatCount, formatTime } from '../format.ts';
+import { formatBytes, formatCount, formatDuration, formatTime } from '../format.ts';
 import { RangeSwitch, useSamples } from '../overview/samples.tsx';
 import { titles } from '../strings/frame.ts';
 import { t } from '../strings/storage.ts';
@@ -45,8 +45,15 @@ export function StoragePage() {
   );
 }
 
-function Summary({ snapshots, logs, purge, slowFsyncs, backupRefusal, snapDir, logDir }: Storage) {
-  const amount = ({ files, bytes }: Storage['logs']) => (files === 0 ? t.nothing : t.amount(formatBytes(bytes), files));
+function Summary({ snapshots, logs, purge, history, slowFsyncs, backupRefusal, snapDir, logDir }: Storage) {
+  const amount = ({ files, bytes }: Storage['logs']) =>
+    files === 0 ? (
+      t.nothing
+    ) : (
+      <>
+        {formatBytes(bytes)} <small class="muted one-line">{t.fileCount(files)}</small>
+      </>
+    );
   return (
     <>
       <Facts
@@ -54,6 +61,7 @@ function Summary({ snapshots, logs, purge, slowFsyncs, backupRefusal, snapDir, l
         rows={[
           [t.snapshots, amount(snapshots)],
           [t.logs, amount(logs)],
+          [t.reach, history ? formatDuration(Math.max(0, Date.now() - history.since)) : t.nothing],
           [t.purgeable, amount(purge)],
           [t.slowFsyncs, formatCount(slowFsyncs)],
         ]}
@@ -61,7 +69,9 @@ function Summary({ snapshots, logs, purge, slowFsyncs, backupRefusal, snapDir, l
       <div class="grid">
         <Card title={t.purge}>
           <p>
-            {t.keeps(purge.keep)} {purge.intervalHours > 0 ? t.every(purge.intervalHours) : t.never}
+            {t.keeps(purge.keep)}{' '}
+            {!!history?.retainMs && t.retains(formatDuration(history.retainMs), formatBytes(history.bytesMax))}{' '}
+            {purge.intervalHours > 0 ? t.every(purge.intervalHours) : t.never}
           </p>
           <Facts
             rows={[

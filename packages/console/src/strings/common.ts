@@ -16,6 +16,7 @@ export const common = strings({
   removeFilter: ['Remove this filter', '去掉这个筛选条件'],
   path: ['Path', '路径'],
   session: ['Session', '会话'],
+  client: ['Client', '客户端'],
   yes: ['yes', '是'],
   no: ['no', '否'],
   more: ['Load more', '加载更多'],

@@ -33,7 +33,7 @@ export const t = strings({
     (oldest: string) => `Searched all logs of this server, which begin at ${oldest}.`,
     (oldest: string) => `已搜索本服务器的全部日志，日志始于 ${oldest}。`,
   ],
-  server: ['the server', '服务器'],
+  diffAndRestore: ['Diff and restore', '对比与恢复'],
   onlySession: ['Show only this session', '只看这个会话'],
   otherSessions: [(count: number) => `${count} more`, (count: number) => `其他 ${count} 个`],
   hiddenPath: ['a path that you may not see', '你无权查看的路径'],

@@ -27,7 +27,7 @@ export const t = strings({
     (count: string) => `显示其他带有临时子节点的节点，例如成员组（${count} 个）`,
   ],
   state: ['State', '状态'],
-  who: ['Name', '名称'],
+  who: ['Id', '标识'],
   age: ['Age', '时长'],
   token: ['Token', 'fencing token'],
   holds: ['holds', '持有'],

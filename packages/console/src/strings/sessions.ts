@@ -144,7 +144,7 @@ export const t = strings({
     'There is no such session. The filter looks at name, id, address, identity, lost nodes and kind of end.',
     '没有符合条件的会话。可以按名称、ID、地址、身份、失去的节点和结束方式筛选。',
   ],
-  client: ['Client', '客户端'],
+  address: ['Address', '地址'],
   timeout: ['Timeout', '超时'],
   ephemerals: ['Ephemerals', '临时节点'],
   watches: ['Watches', '监听'],

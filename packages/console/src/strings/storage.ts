@@ -12,10 +12,8 @@ export const t = strings({
   hint: ['The files of this server. Each member has its own.', '本服务器上的文件。每个成员各有一份。'],
   snapshots: ['Snapshots', '快照'],
   logs: ['Logs', '事务日志'],
-  amount: [
-    (bytes: string, files: number) => `${bytes} in ${files} ${files === 1 ? 'file' : 'files'}`,
-    (bytes: string, files: number) => `${bytes}，${files} 个文件`,
-  ],
+  fileCount: [(files: number) => `${files} ${files === 1 ? 'file' : 'files'}`, (files: number) => `${files} 个文件`],
+  reach: ['History reaches back', '历史可回溯'],
   nothing: ['nothing', '无'],
   purgeable: ['A purge would delete', '可清理'],
   slowFsyncs: ['Slow fsyncs', '慢 fsync'],
@@ -23,6 +21,10 @@ export const t = strings({
   keeps: [
     (count: number) => `A purge keeps the newest ${count} valid snapshots and the logs that follow them.`,
     (count: number) => `清理会保留最新的 ${count} 个完好快照及其后的日志。`,
+  ],
+  retains: [
+    (time: string, size: string) => `It also retains ${time} of history, up to ${size}.`,
+    (time: string, size: string) => `此外还保留 ${time}的历史，最多 ${size}。`,
   ],
   every: [
     (hours: number) => `The server purges every ${intervalText(hours, ['h', 'min', 's'])}.`,

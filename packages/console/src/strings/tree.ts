@@ -16,6 +16,8 @@ export const t = strings({
   watchers: ['Watchers', '监听者'],
   history: ['History', '历史'],
   quota: ['Quota', '配额'],
+  absent: ['does not exist', '不存在'],
+  wasDeleted: ['Was it deleted?', '是否已被删除？'],
   missing: [
     'There is no node at this path. It appears here when it is created.',
     '这个路径上没有节点。节点创建后会显示在这里。',
@@ -118,10 +120,14 @@ export const t = strings({
   ],
   delete: ['Delete', '删除'],
   deleteTitle: [(path: string) => `Delete ${path}`, (path: string) => `删除 ${path}`],
-  deleteOne: ['This deletes the node and its data. It cannot be undone.', '将删除这个节点及其数据，且无法撤销。'],
+  deleteOne: ['This deletes the node and its data.', '将删除这个节点及其数据。'],
   deleteMany: [
-    (count: string) => `This deletes ${count} nodes, in several steps. It cannot be undone.`,
-    (count: string) => `将分多步删除 ${count} 个节点，且无法撤销。`,
+    (count: string) => `This deletes ${count} nodes, in several steps.`,
+    (count: string) => `将分多步删除 ${count} 个节点。`,
+  ],
+  restorable: [
+    'History can restore persistent nodes for as long as the log is retained.',
+    '在日志保留期内，可以从“历史”中恢复持久节点。',
   ],
   deleteClosed: [
     (count: string) =>

@@ -13,6 +13,10 @@ import { Safe, visible } from '../ui/safe.tsx';
 import { Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 
+/** Writes an ACL with one entry per line. */
+export const aclLines = (acl: readonly AclEntry[]): string =>
+  acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join('\n');
+
 /** Parses one entry per line. Commas cannot separate entries, because x509 ids contain them. */
 export function parseAclLines(text: string): AclEntry[] {
   const lines = text.split('\n').map((line) => line.trim());
@@ -82,7 +86,7 @@ function AclDialog({
   readonly before: NodeAcl;
   readonly onClose: () => void;
 }) {
-  const [text, setText] = useState(acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join('\n'));
+  const [text, setText] = useState(aclLines(acl));
   const save = async () =>
     api('PUT /acl', { query: { path }, body: { acl: parseAclLines(text) }, ifMatch: tagOf(stat, 'aversion') });
   return (

@@ -123,6 +123,7 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
       <Loaded of={size}>
         {(space) => <p>{space ? t.deleteMany(formatCount(space.total.nodes)) : t.deleteOne}</p>}
       </Loaded>
+      <p class="muted">{t.restorable}</p>
       {!!size.value?.closed && <Notice tone="warn">{t.deleteClosed(formatCount(size.value.closed))}</Notice>}
       {!isLeaf && (
         <Field label={t.typeName}>

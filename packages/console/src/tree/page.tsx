@@ -18,6 +18,7 @@ import { AclView } from './acl.tsx';
 import { DataView } from './data-view.tsx';
 import { ChildrenView, QuotaView, StatView, WatchersView } from './details.tsx';
 import { CreateDialog, DeleteDialog, EditDialog } from './dialogs.tsx';
+import { HistoryView } from './history/view.tsx';
 import { TreeView } from './tree-view.tsx';
 import './tree.css';
 
@@ -53,8 +54,8 @@ function NodePanel({ path }: { readonly path: string }) {
     setOpen(undefined);
     reloadAll();
   };
-  const { data, children, acl, watchers, quota } = t;
-  const views = { data, children, acl, ...(can('inspect') && { watchers }), quota } as Record<string, string>;
+  const { data, history, children, acl, watchers, quota } = t;
+  const views = { data, children, acl, ...(can('inspect') && { history, watchers }), quota } as Record<string, string>;
   const view = chosen('view', views);
   const found = node.value;
 
@@ -64,12 +65,17 @@ function NodePanel({ path }: { readonly path: string }) {
         <div class="grow row">
           <Breadcrumb path={path} />
           {found && <Badge tone={found.kind === 'persistent' ? 'plain' : 'accent'}>{kinds[found.kind]}</Badge>}
+          {found === null && <Badge tone="warn">{t.absent}</Badge>}
         </div>
-        {can('inspect') && <a href={link('log', { view: 'history', path, exact: true })}>{t.history}</a>}
         {found && can('write') && <Buttons node={found} onClick={(name) => setOpen({ name, node: found })} />}
       </div>
       <Tabs label={t.views} param="view" options={views} />
-      {found === null && <Empty>{t.missing}</Empty>}
+      {found === null && view !== 'history' && (
+        <Empty>
+          {t.missing} {can('inspect') && <a href={link('tree', { path, view: 'history' })}>{t.wasDeleted}</a>}
+        </Empty>
+      )}
+      {view === 'history' && <HistoryView path={path} />}
       {view === 'data' && (
         <Loaded of={node}>
           {(value) =>

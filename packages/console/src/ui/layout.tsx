@@ -147,12 +147,3 @@ export function PathLink({ path, text = path }: { readonly path: string; readonl
     </a>
   );
 }
-
-/** Shows a session id in hex, as a link to that session on the Sessions page. */
-export function SessionLink({ id }: { readonly id: string }) {
-  return (
-    <a class="mono" href={link('sessions', { id })}>
-      {id}
-    </a>
-  );
-}

@@ -4,12 +4,13 @@ import type { RouteOutput } from '@corral/api';
 import { api } from '../api/client.ts';
 import { formatCount } from '../format.ts';
 import { link, route } from '../router.ts';
+import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
 import { groupings, kinds, t } from '../strings/watches.ts';
 import { Bars } from '../ui/bars.tsx';
 import { Choice, Filters, choiceOf, placeFilter } from '../ui/filters.tsx';
-import { Card, Notice, Page, PathLink, SessionLink, Tabs, chosen } from '../ui/layout.tsx';
+import { Card, Notice, Page, PathLink, Tabs, chosen } from '../ui/layout.tsx';
 import { usePaged } from '../ui/load.ts';
 import { PagedTable } from '../ui/table.tsx';
 

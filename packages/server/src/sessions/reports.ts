@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RouteOutput, RouteRequest, SessionSummary, SessionView } from '@corral/api';
 import type { InputBody } from '@corral/core';
-import { formatSessionId } from '@corral/protocol';
-import type { SessionId } from '@corral/protocol';
+import { formatSessionId, labelText } from '@corral/protocol';
+import type { ClientLabel, SessionId } from '@corral/protocol';
 import type { Pace, Steps } from '../util/scans.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { SessionHistory, SessionRecord } from './history.ts';
@@ -31,13 +31,19 @@ interface PathAccess {
   seesName(path: string, at: number): boolean;
 }
 
+interface Labels {
+  labelOf(id: SessionId): ClientLabel | undefined;
+}
+
 export class SessionReports {
   readonly #history: SessionHistory;
   readonly #step: (input: InputBody) => void;
+  readonly #labels: Labels | undefined;
 
-  constructor(history: SessionHistory, step: (input: InputBody) => void) {
+  constructor(history: SessionHistory, step: (input: InputBody) => void, labels?: Labels) {
     this.#history = history;
     this.#step = step;
+    this.#labels = labels;
   }
 
   /** Lists one page of sessions. With a filter it scans all records, yielding to the event loop in between. */
@@ -63,7 +69,12 @@ export class SessionReports {
         for (const record of slice) {
           if (state === 'connected' && record.visits.at(-1)?.connection === undefined) continue;
           if (wanted?.has(record.id) === false) continue;
-          if (text !== undefined && !matches(record, text) && !hasLost(record, text, access)) continue;
+          if (
+            text !== undefined &&
+            !matches(record, this.#labels?.labelOf(record.id), text) &&
+            !hasLost(record, text, access)
+          )
+            continue;
           total++;
           if (record.serial < before && found.length <= limit) take(record);
         }
@@ -138,6 +149,7 @@ export class SessionReports {
     const owner = engine.zab?.state === 'leading' ? engine.pipeline.owners.get(id) : undefined;
     return {
       id: formatSessionId(id),
+      client: this.#labels?.labelOf(id) ?? null,
       timeoutMs: sessions.get(id)?.timeoutMs ?? timeoutMs,
       local: isLocal,
       startedAt,
@@ -163,9 +175,10 @@ const hasLost = ({ lost, end }: SessionRecord, text: string, access: PathAccess 
   lost.some(({ path }) => path.toLowerCase().includes(text) && access?.seesName(path, Number(end?.zxid)));
 
 /** Matches a session against a search filter. `text` must be in lower case. */
-function matches({ id, visits, end }: SessionRecord, text: string): boolean {
+function matches({ id, visits, end }: SessionRecord, label: ClientLabel | undefined, text: string): boolean {
   const visit = visits.at(-1);
   return (
+    (label !== undefined && labelText(label).toLowerCase().includes(text)) ||
     end?.how.includes(text) === true ||
     visit?.address.includes(text) === true ||
     visit?.identities.some((name) => name.toLowerCase().includes(text)) === true ||

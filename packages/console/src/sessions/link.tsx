@@ -1,0 +1,45 @@
+// A session by the name of its client.
+
+import { labelText } from '@corral/protocol';
+import type { ClientLabel } from '@corral/protocol';
+import { labelOf } from '../api/labels.ts';
+import { link } from '../router.ts';
+import { common } from '../strings/common.ts';
+import { Safe } from '../ui/safe.tsx';
+
+/** The session id of transactions that no client has requested. */
+const noSession = '0x0';
+
+/** The client's name, or else its address, or else the session id. The label is looked up unless it is given. */
+export const clientName = (id: string, client = labelOf(id)): string =>
+  id === noSession ? common.byServer : (client?.name ?? client?.address ?? id);
+
+interface SessionLinkProps {
+  readonly id: string;
+  readonly client?: ClientLabel | null;
+  /** Adds the address and identities, which unlike the name are not the client's own claim. */
+  readonly detailed?: boolean;
+}
+
+/** A link to a session on the Sessions page. */
+export function SessionLink({ id, client = labelOf(id), detailed = false }: SessionLinkProps) {
+  if (id === noSession) return <>{common.byServer}</>;
+  const details = detailed && client ? [...(client.name === null ? [] : [client.address]), ...client.identities] : [];
+  return (
+    <span>
+      <a
+        class={client?.name ? 'one-line' : 'mono'}
+        href={link('sessions', { id })}
+        title={client ? `${labelText(client)} ${id}` : undefined}
+      >
+        <Safe text={clientName(id, client)} max={64} />
+      </a>
+      {details.length > 0 && (
+        <small class="muted wraps">
+          {' '}
+          <Safe text={details.join(', ')} max={200} />
+        </small>
+      )}
+    </span>
+  );
+}

@@ -1,0 +1,102 @@
+// The dialog that shows the plan of a restore, and applies exactly that plan.
+
+import type { RestorePlan } from '@corral/api';
+import { api } from '../../api/client.ts';
+import { formatCount } from '../../format.ts';
+import { go, link } from '../../router.ts';
+import { operations, skipReasons, t } from '../../strings/history.ts';
+import { FormDialog } from '../../ui/dialog.tsx';
+import { Notice } from '../../ui/layout.tsx';
+import { reloadAll, useLoad } from '../../ui/load.ts';
+import { Safe, visible } from '../../ui/safe.tsx';
+import { Loaded } from '../../ui/states.tsx';
+import { Extent } from '../../ui/table.tsx';
+import { ChangeDiff, Operation } from './change.tsx';
+
+/** A node or subtree, and the zxid to which it shall return. */
+export interface Target {
+  readonly path: string;
+  readonly at: string;
+  readonly recursive: boolean;
+}
+
+export function RestoreDialog({ target, onClose }: { readonly target: Target; readonly onClose: () => void }) {
+  const plan = useLoad((signal) => api('GET /history/restore', { query: target }, signal), [target]);
+  const restore = async () => {
+    const { id, at } = plan.value!;
+    try {
+      await api('POST /history/restore', { body: { ...target, at, plan: id } });
+    } catch (error) {
+      // The new plan shows the conflicting change, or the steps that remain.
+      plan.reload();
+      throw error;
+    }
+    go(link('tree', { path: target.path }));
+    // Wait until the History tab is gone, because each of its requests replays the log.
+    setTimeout(reloadAll);
+  };
+  return (
+    <FormDialog
+      wide
+      title={t.restorePath(visible(target.path))}
+      verb={t.restore}
+      danger={Boolean(plan.value?.totals.delete)}
+      disabled={!plan.value?.steps.length}
+      onSubmit={restore}
+      onClose={onClose}
+    >
+      <Loaded of={plan}>
+        {(value) => (
+          <>
+            {value.steps.length === 0 ? <p>{t.nothingToDo}</p> : <Steps {...value} />}
+            {value.skippedTotal > 0 && <Skipped {...value} />}
+          </>
+        )}
+      </Loaded>
+    </FormDialog>
+  );
+}
+
+function Steps({ at, steps, totals, transactions }: RestorePlan) {
+  const used = (Object.keys(totals) as (keyof typeof totals)[]).filter((op) => totals[op] > 0);
+  const total = used.reduce((sum, op) => sum + totals[op], 0);
+  return (
+    <>
+      <p>{t.planHint(at)}</p>
+      {total > 1 && <strong>{used.map((op) => `${operations[op]}: ${formatCount(totals[op])}`).join(' · ')}</strong>}
+      <ol class="revisions plan scroll" aria-label={t.steps} tabIndex={0}>
+        {steps.map((step) => (
+          <li>
+            <div>
+              <Operation op={step.op} />{' '}
+              <code class="wraps">
+                <Safe text={step.path} max={400} />
+              </code>
+            </div>
+            {(step.op !== 'create' || total === 1) && <ChangeDiff change={step} />}
+          </li>
+        ))}
+      </ol>
+      {total > steps.length && <Extent count={steps.length} total={total} />}
+      <p class="muted">{transactions > 1 ? t.notAtomic(formatCount(transactions)) : t.atomic}</p>
+    </>
+  );
+}
+
+function Skipped({ skipped, skippedTotal }: RestorePlan) {
+  return (
+    <Notice tone="warn">
+      <details open={skippedTotal <= 3}>
+        <summary>{t.skipped(formatCount(skippedTotal))}</summary>
+        {skipped.map(({ path, reason }) => (
+          <div>
+            <code>
+              <Safe text={path} max={400} />
+            </code>{' '}
+            ({skipReasons[reason]})
+          </div>
+        ))}
+      </details>
+    </Notice>
+  );
+}

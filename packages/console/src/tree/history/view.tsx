@@ -1,0 +1,185 @@
+// The History tab of a node: deleted nodes at or below it, and who changed what. Each request makes the server replay
+// its log, so nothing here is polled.
+
+import type { Deletion, Revision, RouteOutput } from '@corral/api';
+import { useState } from 'preact/hooks';
+import { api, can } from '../../api/client.ts';
+import { formatCount, formatTime } from '../../format.ts';
+import { link, linkWith, route, setParams } from '../../router.ts';
+import { SessionLink } from '../../sessions/link.tsx';
+import { common } from '../../strings/common.ts';
+import { causes, t } from '../../strings/history.ts';
+import { Ago } from '../../ui/ago.tsx';
+import { Badge, Notice } from '../../ui/layout.tsx';
+import { reloadAll, useLoad, usePaged } from '../../ui/load.ts';
+import { Safe, visible } from '../../ui/safe.tsx';
+import { Empty, Loaded } from '../../ui/states.tsx';
+import { Extent, Table } from '../../ui/table.tsx';
+import type { Column } from '../../ui/table.tsx';
+import { ChangeDiff, Operation } from './change.tsx';
+import { RestoreDialog } from './restore.tsx';
+import type { Target } from './restore.tsx';
+import './history.css';
+
+type Gaps = RouteOutput<'GET /history'>['gaps'];
+
+interface Restoring {
+  readonly onRestore: (target: Target) => void;
+}
+
+export function HistoryView({ path }: { readonly path: string }) {
+  const recursive = route.value.params.recursive === 'true';
+  const [target, setTarget] = useState<Target>();
+  const pages = usePaged(
+    async (cursor, signal) => {
+      const page = await api('GET /history', { query: { path, recursive, cursor, limit: 20 } }, signal);
+      return { items: [page], next: page.next };
+    },
+    [path, recursive],
+  );
+  const deleted = useLoad((signal) => api('GET /history/deleted', { query: { path } }, signal), [path]);
+  const revisions = pages.value?.items.flatMap((page) => page.revisions) ?? [];
+  return (
+    <>
+      <GapNotices gaps={[deleted.value, ...(pages.value?.items ?? [])].flatMap((page) => page?.gaps ?? [])} />
+      <Loaded of={deleted}>
+        {(value) => value.deletions.length > 0 && <Deletions {...value} onRestore={setTarget} />}
+      </Loaded>
+      <div class="row">
+        <h2 class="grow">{t.changes}</h2>
+        <label>
+          <input type="checkbox" checked={recursive} onChange={() => setParams({ recursive: !recursive })} />{' '}
+          {t.recursive}
+        </label>
+        <button class="small" onClick={reloadAll}>
+          {common.refresh}
+        </button>
+      </div>
+      <Loaded of={pages}>
+        {() =>
+          revisions.length === 0 && !pages.more ? (
+            <Empty>{t.none}</Empty>
+          ) : (
+            <ol class="revisions">
+              {revisions.map((revision) => (
+                <Entry
+                  revision={revision}
+                  others={revisions}
+                  subtree={recursive ? path : undefined}
+                  onRestore={setTarget}
+                />
+              ))}
+            </ol>
+          )
+        }
+      </Loaded>
+      {pages.more && <Extent count={revisions.length} more={pages.more} />}
+      <Reach />
+      {target && <RestoreDialog target={target} onClose={() => setTarget(undefined)} />}
+    </>
+  );
+}
+
+function Reach() {
+  const history = useLoad((signal) => api('GET /storage', { query: { limit: 1 } }, signal), []).value?.history;
+  return history && <small class="muted">{t.reach(formatTime(history.since))}</small>;
+}
+
+function GapNotices({ gaps }: { readonly gaps: Gaps }) {
+  return [...new Map(gaps.map((gap) => [gap.after, gap])).values()].map(({ after, upTo, reason }) => (
+    <Notice tone="warn">
+      {t.gap(after, upTo)}{' '}
+      <small lang="en">
+        <Safe text={reason} max={400} />
+      </small>
+    </Notice>
+  ));
+}
+
+const HistoryLink = ({ path }: { readonly path: string }) => (
+  <a class="mono wraps" href={linkWith({ path })}>
+    <Safe text={path} max={400} />
+  </a>
+);
+
+function Deletions({ deletions, truncated, onRestore }: RouteOutput<'GET /history/deleted'> & Restoring) {
+  const [count, setCount] = useState(5);
+  const restore: Column<Deletion> = {
+    title: t.restore,
+    numeric: true,
+    cell: ({ path, previous }) => (
+      <button
+        class="small primary"
+        aria-label={t.restorePath(visible(path))}
+        onClick={() => onRestore({ path, at: previous, recursive: true })}
+      >
+        {t.restore}
+      </button>
+    ),
+  };
+  return (
+    <section class="deletions">
+      <h2>{t.deleted}</h2>
+      <Table
+        label={t.deleted}
+        rows={deletions.slice(0, count)}
+        more={deletions.length > count ? () => setCount(Infinity) : undefined}
+        columns={[
+          { title: common.path, cell: ({ path }) => <HistoryLink path={path} /> },
+          { title: t.nodes, numeric: true, cell: ({ nodes }) => formatCount(nodes) },
+          { title: t.deletedBy, cell: ({ session, client }) => <SessionLink id={session} client={client} detailed /> },
+          { title: common.time, cell: ({ time }) => <Ago time={time} /> },
+          ...(can('write') ? [restore] : []),
+        ]}
+      />
+      {truncated && deletions.length <= count && <p class="extent">{t.olderDeletions}</p>}
+    </section>
+  );
+}
+
+interface EntryProps extends Restoring {
+  readonly revision: Revision;
+  /** All listed revisions, newest first. */
+  readonly others: readonly Revision[];
+  /** The top of the subtree, if the list includes descendants. */
+  readonly subtree: string | undefined;
+}
+
+function Entry({ revision, others, subtree, onRestore }: EntryProps) {
+  const { op, path, zxid, previous, time, session, client, cause, before, after } = revision;
+  const ofNode = others.filter((other) => other.path === path);
+  const newer = ofNode[ofNode.indexOf(revision) - 1] as Revision | undefined;
+  const button = (text: string, at: string, value: Revision['after']) =>
+    can('write') &&
+    value !== null &&
+    value.kind !== 'ephemeral' && (
+      <button class="small" onClick={() => onRestore({ path, at, recursive: false })}>
+        {text}
+      </button>
+    );
+  return (
+    <li>
+      <div class="row">
+        <Operation op={op} />
+        {cause !== 'request' && <Badge>{causes[cause]}</Badge>}
+        {subtree && <HistoryLink path={path} />}
+        <SessionLink id={session} client={client} detailed />
+        <small class="muted when">
+          <Ago time={time} /> · {after && `${t.version(after.version)} · `}
+          <a href={link('log', { view: 'history', path, zxid })}>{zxid}</a>
+        </small>
+      </div>
+      <ChangeDiff change={revision} />
+      <div class="row end">
+        {subtree && can('write') && (
+          <button class="small quiet" onClick={() => onRestore({ path: subtree, at: previous, recursive: true })}>
+            {t.restoreSubtree}
+          </button>
+        )}
+        {(newer === undefined || revision === ofNode.at(-1)) && button(t.restoreBefore, previous, before)}
+        {/* A value that a later operation of the same multi replaced has no zxid to return to. */}
+        {newer !== undefined && newer.zxid !== zxid && button(t.restoreVersion, zxid, after)}
+      </div>
+    </li>
+  );
+}

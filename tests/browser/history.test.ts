@@ -1,0 +1,91 @@
+// The History tab: who changed or deleted a node, and restoring it.
+
+import { createHash } from 'node:crypto';
+import { connect } from '@corral/client';
+import { beforeAll, expect } from 'vitest';
+import { open, shared, test } from './fixtures.ts';
+import type { Tab } from './tab.ts';
+
+beforeAll(async () => {
+  const ada = `digest:ada:${createHash('sha1').update('ada:secret').digest('base64')}`;
+  await shared({ 'console.mode': 'read', 'console.users': `write ${ada}`, 'console.mask': '/secret' });
+});
+
+async function confirm(tab: Tab, name: string): Promise<void> {
+  await tab.page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+  await tab.page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
+test('six clicks delete a subtree, show who did it, and restore it', async ({ zk }) => {
+  const paths = ['/shop/orders/0', '/shop/orders/1', '/shop/hours'];
+  for (const path of paths) await zk.create(path, `data of ${path}`, { parents: 'persistent' });
+  await zk.create('/shop/orders/worker', '', { mode: 'ephemeral' });
+  const tab = await open('tree');
+  const { page } = tab;
+  tab.expect(/status of 404/);
+  await tab.logIn('ada', 'secret');
+  await page.evaluate(`window.clicks = 0; addEventListener('click', () => window.clicks++, true)`);
+
+  await page.getByRole('treeitem', { name: 'shop' }).click();
+  await tab.button('Delete').click();
+  await tab.sees('This deletes 6 nodes');
+  await page.keyboard.type('shop');
+  await confirm(tab, 'Delete');
+  expect(await zk.exists('/shop')).toBeNull();
+
+  await page.getByRole('link', { name: 'History' }).click();
+  await tab.sees(/\/shop.*127\.0\.0\.1.*digest:ada/, '.deletions');
+  await tab.accessible();
+  await tab.button('Restore /shop').click();
+  await tab.sees('create: 5', 'dialog');
+  await tab.sees('/shop/orders/worker (an ephemeral node)', 'dialog');
+  await tab.accessible();
+  await confirm(tab, 'Restore');
+
+  await tab.sees('orders', '[role=tree]');
+  for (const path of paths) expect(await zk.getText(path)).toBe(`data of ${path}`);
+  expect(await page.evaluate('window.clicks')).toBe(6);
+});
+
+test('a change shows its client and diff, and a restore never overwrites an unseen write', async ({ server, zk }) => {
+  await zk.create('/config', '{"host":"a","pool":20}');
+  await using deploy = await connect(server.connectString, { name: '<b>deploy' });
+  await deploy.set('/config', '{"host":"a","pool":2}');
+  const tab = await open('tree?path=/config&view=history');
+  await tab.sees(/<b>deploy.*"pool": 20.*"pool": 2/, '.revisions li:first-child');
+  expect(await tab.page.getByRole('button', { name: /^Restore/ }).count()).toBe(0);
+  await tab.logIn('ada', 'secret');
+  await tab.button('Restore this version').click();
+  await tab.sees('"pool": 20', 'dialog ins');
+
+  await zk.set('/config', 'newer');
+  tab.expect(/status of 409/);
+  await tab.button('Restore').click();
+  await tab.sees('Conflict', 'dialog');
+  await tab.sees('newer', 'dialog del');
+  expect(await zk.getText('/config')).toBe('newer');
+  await confirm(tab, 'Restore');
+  expect(await zk.getText('/config')).toBe('{"host":"a","pool":20}');
+});
+
+test('a subtree returns to the moment before a change', async ({ zk }) => {
+  for (const path of ['/app', '/app/a', '/app/b']) await zk.create(path, 'good');
+  await zk.delete('/app/a');
+  await zk.set('/app/b', 'bad');
+  const tab = await open('tree?path=/app&view=history&recursive=true');
+  await tab.logIn('ada', 'secret');
+  await tab.button('Restore the subtree to before this').nth(1).click();
+  await confirm(tab, 'Restore');
+  expect([await zk.getText('/app/a'), await zk.getText('/app/b')]).toEqual(['good', 'good']);
+});
+
+test('a missing node leads to its history, which hides masked data', async ({ zk }) => {
+  await zk.create('/secret', 'hunter2');
+  await zk.delete('/secret');
+  const tab = await open('tree?path=/secret', { prepare: (opened) => opened.expect(/status of 404/) });
+  await tab.page.getByRole('link', { name: 'Was it deleted?' }).click();
+  await tab.sees('/secret', '.deletions');
+  await tab.sees(/The history of this server begins at 2\d{3}-/);
+  await tab.sees('You may not see this data.');
+  expect(await tab.page.content()).not.toContain('hunter2');
+});
