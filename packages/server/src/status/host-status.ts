@@ -91,7 +91,7 @@ export class HostStatus implements ServerStatus {
   ) {
     this.#restore = restore;
     this.settings = settings;
-    this.sessions = new SessionReports(history, (input) => host.step(input));
+    this.sessions = new SessionReports(history, (input) => host.step(input), labels);
     this.initialConfiguration = loaded.initialText;
     this.#host = host;
     this.labels = labels;
