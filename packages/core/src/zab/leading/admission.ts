@@ -68,7 +68,7 @@ export class Admission {
     const live = this.#leading.isServing ? older.find(({ isForwarded }) => isForwarded) : undefined;
     if (live !== undefined) return this.#wait(learner, handshake, live);
     if (older.length >= admissionLimits.perServerMax)
-      this.#leading.drop(older[0], 'server ${sid} exceeds the limit of ${admissionLimits.perServerMax} connections');
+      this.#leading.drop(older[0], `server ${sid} exceeds the limit of ${admissionLimits.perServerMax} connections`);
     const joiners = this.#all((other) => other.state !== 'greeting' && !quorums.knows(other.sid));
     if (!quorums.knows(sid) && joiners.length >= admissionLimits.joinersMax)
       throw new ProtocolError(
