@@ -1,6 +1,7 @@
 // Parsers for command-line values.
 
 import { constants } from 'node:buffer';
+import { parseTime, timeForms } from '@corral/server/moment';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { hex } from './output.ts';
@@ -17,6 +18,13 @@ export function parseDuration(text: string): number {
   const ms = match === null ? 0 : Math.ceil(Number(match[1]) * unitMs[match[2] ?? 'ms']);
   if (ms > 0 && ms <= durationMsMax) return ms;
   throw new UsageError(`"${text}" is not a duration such as 500ms, 5s or 2m`);
+}
+
+/** Parses a timestamp or an age into Unix milliseconds. */
+export function parsePastTime(text: string, now: number): number {
+  const time = parseTime(text, now);
+  if (time === undefined) throw new UsageError(`"${text}" is not ${timeForms}`);
+  return time;
 }
 
 export function parseVersion(text: string): number | 'any' {

@@ -1,7 +1,19 @@
 // Walks a subtree in pre-order. The result is not a consistent snapshot: nodes deleted during the walk are skipped.
 
-import type { CallOptions, Client, Stat } from '@corral/client';
+import type { CallOptions, Children, Data, Stat } from '@corral/client';
 import { hasCode } from '../lib/exit-codes.ts';
+
+/** The reads that a client and a past tree both offer. */
+export interface NodeReader {
+  get(path: string, call: CallOptions): Promise<Data>;
+  children(path: string, call: CallOptions): Promise<Children>;
+  exists(path: string, call: CallOptions): Promise<Stat | null>;
+}
+
+export interface Reading {
+  readonly client: NodeReader;
+  readonly call: CallOptions;
+}
 
 export interface WalkedNode {
   readonly path: string;
@@ -32,7 +44,7 @@ export const joined = (path: string, name: string): string => (path === '/' ? `/
 
 /** Yields `top` and its descendants, depth first and sorted by name. */
 export async function* walk(
-  client: Client,
+  client: NodeReader,
   top: string,
   call: CallOptions,
   options: WalkOptions = {},
@@ -79,7 +91,7 @@ async function nextNode(levels: Level[], visitChild: Visitor): Promise<WalkedNod
 }
 
 async function visit(
-  client: Client,
+  client: NodeReader,
   path: string,
   depth: number,
   call: CallOptions,
@@ -113,7 +125,7 @@ async function nullOn<T>(code: string, answer: Promise<T>): Promise<T | null> {
 }
 
 /** Paths of all nodes below `path`, depth first, names in order. */
-export async function* descendants(client: Client, path: string, call: CallOptions): AsyncGenerator<string> {
+export async function* descendants(client: NodeReader, path: string, call: CallOptions): AsyncGenerator<string> {
   for await (const node of walk(client, path, call)) if (node.depth > 0) yield node.path;
 }
 

@@ -3,7 +3,8 @@
 import { CodedError, ProblemsFound } from '../lib/exit-codes.ts';
 import { aclEntryText } from '../nodes/acl-text.ts';
 import type { Context } from '../lib/context.ts';
-import type { CopiedNode } from '../nodes/subtree.ts';
+import type { Copied, CopiedNode } from '../nodes/subtree.ts';
+import { dataDiff } from '../lib/data-diff.ts';
 import { report } from '../lib/output.ts';
 import { colorsFor, lines } from '../lib/verb.ts';
 import type { Colors } from '../lib/verb.ts';
@@ -20,17 +21,28 @@ export interface DiffFlags {
 export async function showDifferences(
   a: TreeSource,
   b: TreeSource,
-  { acl = false }: DiffFlags,
+  flags: DiffFlags,
   globals: GlobalOptions,
   context: Context,
 ): Promise<void> {
   const [left, right] = [await readTreeSource(a, globals, context), await readTreeSource(b, globals, context)];
   if (isMissing(a, left) && isMissing(b, right))
     throw new CodedError('NoNode', `neither ${nameOf(a)} nor ${nameOf(b)} exists`);
+  await reportDifferences(left, right, flags, globals, context);
+}
+
+/** With `detailed`, changed data is shown as a diff instead of two previews. */
+export async function reportDifferences(
+  left: Copied,
+  right: Copied,
+  { acl = false, detailed = false }: DiffFlags & { readonly detailed?: boolean },
+  globals: GlobalOptions,
+  context: Context,
+): Promise<void> {
   const found = compare(left.nodes, right.nodes, { acls: acl });
   const rows = found.map(({ path, kind }) => ({ path: path === '' ? '/' : path, difference: words[kind] }));
   const colors = colorsFor(context.stdout, context, globals.color);
-  const text = () => lines(found.flatMap((one) => describe(one, colors)));
+  const text = () => lines(found.flatMap((one) => describe(one, colors, detailed)));
   await report(context, globals.output, { value: rows, rows, text });
   if (found.length > 0) throw new ProblemsFound(found.length === 1 ? 'one difference' : `${found.length} differences`);
 }
@@ -45,12 +57,15 @@ const words: Readonly<Record<Difference['kind'], string>> = {
   'acl unknown': 'acl: cannot tell',
 };
 
-function describe({ path, kind, source, target }: Difference, { red, green, bold }: Colors): string[] {
+function describe({ path, kind, source, target }: Difference, colors: Colors, detailed: boolean): string[] {
+  const { red, green, bold } = colors;
   const shown = path === '' ? '/' : path;
   if (kind === 'missing') return [red(`- ${shown}  ${preview(source!)}`)];
   if (kind === 'extra') return [green(`+ ${shown}  ${preview(target!)}`)];
   if (kind === 'acl unknown')
     return [bold(`? ${shown}  cannot compare: digest hashes are masked without the admin permission`)];
+  if (kind === 'data' && detailed)
+    return [bold(`~ ${shown}`), ...dataDiff(source!.data, target!.data, colors).map((one) => `  ${one}`)];
   const of = kind === 'acl' ? rules : preview;
   return [bold(`~ ${shown}`), red(`  - ${of(source!)}`), green(`  + ${of(target!)}`)];
 }

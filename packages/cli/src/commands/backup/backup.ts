@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import type * as verbs from './verbs.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { parseCount, parseDuration } from '../../lib/values.ts';
+import { parseCount, parseDuration, parsePastTime } from '../../lib/values.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import { parseZxid } from '../../lib/data-files.ts';
@@ -54,7 +54,7 @@ export function registerBackup(program: Command, context: Context): void {
     .addOption(new Option('--zxid <zxid>', 'up to and including this transaction').argParser(parseZxid))
     .addOption(
       new Option('--time <time>', 'as of a time (2026-01-31T12:00:00Z) or an age (5m)')
-        .argParser(parseMoment)
+        .argParser((text) => parsePastTime(text, Date.now()))
         .conflicts('zxid'),
     )
     .option('--history <id>', 'the history to restore, if the backup has several')
@@ -78,17 +78,4 @@ export function registerBackup(program: Command, context: Context): void {
 function parseSpan(text: string): number {
   if (/^[\d.]+$/.test(text)) throw new UsageError(`"${text}" needs a unit, as in 10s, 30m, 24h or 7d`);
   return parseDuration(text);
-}
-
-/** Parses a timestamp or an age. A timestamp needs a time zone, so that all members restore to the same instant. */
-function parseMoment(text: string): number {
-  const age = /^([\d.]+) ?(s|m|h|d|(?:second|minute|hour|day)s?)(?: ago)?$/.exec(text);
-  if (age !== null) return Date.now() - parseDuration(age[1] + age[2][0]);
-  const day = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/.exec(text)?.[1];
-  const time = Date.parse(text);
-  // Compare the date with its round trip, because Date.parse rolls February 30 over into March.
-  if (day !== undefined && !Number.isNaN(time) && new Date(day).toISOString().startsWith(day)) return time;
-  throw new UsageError(
-    `"${text}" is not a timestamp with a time zone, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00+01:00, or an age such as 5m`,
-  );
 }

@@ -1,10 +1,9 @@
 // Rebuilds and verifies the tree of a backup with the server's recovery code.
 
-import { randomInt } from 'node:crypto';
-import { crc32 } from 'node:zlib';
-import { RestoredState, SnapshotReader } from '@corral/core';
-import type { LogRecord, TxnHeader } from '@corral/core';
+import { SnapshotReader } from '@corral/core';
+import type { LogRecord, RestoredState, TxnHeader } from '@corral/core';
 import { ProtocolError, formatZxid } from '@corral/protocol';
+import { replayState } from '@corral/server/history';
 import type { Chain } from './catalog.ts';
 import { getChecked, positionOf, positionText, recordsIn } from './objects.ts';
 import type { Segment } from './objects.ts';
@@ -45,9 +44,7 @@ function orDamaged<T>(key: string, decode: () => T): T {
 
 /** Loads the snapshot that starts a backup chain. Throws Damaged if it is missing or corrupt. */
 export async function loadSnapshot(reading: Reading, chain: Chain): Promise<RestoredState> {
-  const types = { extendedTypes: chain.ttlNodes !== 'off', emulate353: chain.ttlNodes === '3.5.3' };
-  // No session expires during a replay, so the tick time is arbitrary.
-  const state = new RestoredState({ tickMs: 2000, seed: randomInt(2 ** 31), crc32, ...types });
+  const state = replayState(chain.ttlNodes);
   const reader = new SnapshotReader(state);
   for await (const { key, bytes } of contentsOf(reading, partKeysOf(chain))) orDamaged(key, () => reader.push(bytes));
   orDamaged(chain.id, () => {

@@ -7,6 +7,7 @@ import { counterOf, formatHostPort, formatZxid, isSafeZxid } from '@corral/proto
 import type { Zxid } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
 import { readAnswer, reasonOf, sendCommand } from '@corral/server/cluster';
+import { UsageError } from '../../lib/exit-codes.ts';
 import { isTime, recordsIn, ttlModes } from './objects.ts';
 import type { Manifest } from './objects.ts';
 import { bounded } from './store.ts';
@@ -32,6 +33,12 @@ export class SourceFailed extends Error {
 
 export const failure = ({ endpoint }: Source, why: string, code?: SourceFailed['code']): SourceFailed =>
   new SourceFailed(`${formatHostPort(endpoint)}: ${why}`, code);
+
+/** Validates an Authorization header, because the HTTP client's error would quote the password. */
+export function checkHeader(authorization: string): string {
+  if (/^[ -~\xa0-\xff]+$/.test(authorization.trim())) return authorization.trim();
+  throw new UsageError('the credentials have a character that HTTP cannot carry in a header, such as a line break');
+}
 
 const reaches = ['follows', 'behind', 'lost', 'foreign'] as const;
 /** Time allowed for a snapshot download to start: the server first writes the snapshot to its disk. */
@@ -102,7 +109,8 @@ function zxidIn(headers: Headers, server: Source): Zxid {
   throw failure(server, 'the snapshot response has no zxid');
 }
 
-async function request(server: Source, command: string, firstByteMs: number) {
+/** Sends an admin command that responds with bytes. Throws SourceFailed. */
+export async function request(server: Source, command: string, firstByteMs: number) {
   const { endpoint, authorization, timeoutMs } = server;
   const late = new AbortController();
   const within = async <T>(ms: number, step: Promise<T>): Promise<T> => {

@@ -19,6 +19,7 @@ import type { Reading } from './replay.ts';
 import { restore as restoreTo } from './restore.ts';
 import type { RestoreOptions } from './restore.ts';
 import { ship } from './ship.ts';
+import { checkHeader } from './source.ts';
 import type { Store } from './store.ts';
 
 export interface Call {
@@ -48,10 +49,7 @@ const messageOf = (error: unknown): string => (error instanceof Error ? error.me
 export async function run({ location, globals, context }: Call, flags: RunFlags): Promise<void> {
   const { follow = false, interval = defaultIntervalMs, keep } = flags;
   if (!follow && flags.interval !== undefined) throw new UsageError('--interval needs --follow');
-  const authorization = authorizationOf(globals, serversOf(globals.target)).trim();
-  // Validate the Authorization header here, because the HTTP client's error would quote the password.
-  if (!/^[ -~\xa0-\xff]+$/.test(authorization))
-    throw new UsageError('the credentials have a character that HTTP cannot carry in a header, such as a line break');
+  const authorization = checkHeader(authorizationOf(globals, serversOf(globals.target)));
   const endpoints = await adminServers(flags.admin, globals, 'named');
   const signal = context.interrupted();
   const store = await openStore(location, context.env, { create: true, signal });

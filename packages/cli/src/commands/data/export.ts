@@ -12,8 +12,10 @@ import { examples, line } from '../../lib/verb.ts';
 import { writeAtomically } from '../../lib/atomic-file.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
+import { addAtOptions, refuseSource } from '../history/options.ts';
+import type { AtFlags } from '../history/options.ts';
 
-interface ExportFlags {
+interface ExportFlags extends AtFlags {
   readonly file?: string;
   readonly as?: DocumentFormat;
   /** True to export the ACLs of the nodes; false with --no-acl. */
@@ -35,7 +37,7 @@ export function registerExport(program: Command, context: Context): void {
     .action(async (path: string, flags: ExportFlags, command: Command) => {
       const globals = globalsOf(command);
       const location = parseTreeSource(path);
-      const { nodes, skipped } = await read(location, globals, context);
+      const { nodes, skipped } = await read(location, flags, globals, context);
       const top = location.kind === 'file' ? location.top : location.path;
       const text = await documentText(
         top,
@@ -48,16 +50,22 @@ export function registerExport(program: Command, context: Context): void {
       context.stderr.write(line(`${nodes.length} nodes exported`));
     });
   examples(
-    command,
+    addAtOptions(command),
     'export /config > config.json',
     'export / -f backup.yaml',
     'export /config --as ndjson | jq .path',
+    'export /config --at 1h',
     'export snapshot.1f#/config',
   );
 }
 
 /** Reads the subtree to export. Throws if its root is missing, instead of producing an empty export. */
-async function read(location: TreeSource, globals: GlobalOptions, context: Context): Promise<Copied> {
+async function read(location: TreeSource, flags: AtFlags, globals: GlobalOptions, context: Context): Promise<Copied> {
+  if (flags.at !== undefined) {
+    const { pastCopies } = await import('../history/past-reads.ts');
+    return (await pastCopies({ flags, globals, context }, location, [flags.at]))[0];
+  }
+  refuseSource(flags, '--at');
   if (location.kind === 'file') {
     const found = await readTreeSource(location, globals, context, { complete: true });
     if (location.top === '/' || found.nodes.length + found.skipped.length > 0) return found;

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { parseTime } from '@corral/server/moment';
 import type { Context } from '../../lib/context.ts';
 import { isEphemeral } from '../../nodes/node-kind.ts';
 import { printJson, report, statJson } from '../../lib/output.ts';
@@ -30,8 +31,8 @@ export function registerFind(program: Command, context: Context): void {
     .addOption(new Option('--type <kind>', 'kind of node').choices(['persistent', 'ephemeral']))
     .option('--larger <size>', 'only nodes with at least this much data: 100, 64k, 1M')
     .option('--children <n>', 'only nodes with at least n children')
-    .option('--newer <time>', 'only nodes changed within this time: 5m, 2h')
-    .option('--older <time>', 'only nodes not changed within this time: 5m, 2h')
+    .option('--newer <time>', 'only nodes changed within this time: 5m, 2h, or since a timestamp')
+    .option('--older <time>', 'only nodes not changed within this time: 5m, 2h, or since a timestamp')
     .option('--depth <n>', 'maximum depth')
     .description('find nodes by name, kind, size or age')
     .action(async (path: string, flags: FindFlags, command: Command) => {
@@ -71,11 +72,11 @@ function testsOf({ name, type, larger, children, newer, older }: FindFlags, now:
     tests.push(({ stat }) => stat.numChildren >= count);
   }
   if (newer !== undefined) {
-    const since = now - parseDuration(newer);
+    const since = parseTime(newer, now) ?? now - parseDuration(newer);
     tests.push(({ stat }) => stat.mtime.getTime() >= since);
   }
   if (older !== undefined) {
-    const until = now - parseDuration(older);
+    const until = parseTime(older, now) ?? now - parseDuration(older);
     tests.push(({ stat }) => stat.mtime.getTime() < until);
   }
   return tests;

@@ -2,9 +2,11 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { printJson, report, statJson } from '../../lib/output.ts';
 import { descendants } from '../../nodes/walk.ts';
+import type { Reading } from '../../nodes/walk.ts';
 import { examples, line, lines } from '../../lib/verb.ts';
-import { globalsOf, withClient } from '../../connection/with-client.ts';
-import type { GlobalOptions, Task } from '../../connection/with-client.ts';
+import { addAtOptions, withTree } from '../history/options.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
 
 export function registerLs(program: Command, context: Context): void {
   const command = program
@@ -14,14 +16,14 @@ export function registerLs(program: Command, context: Context): void {
     .description('list the children of a node')
     .action(async (path: string, options: { recursive?: boolean }, command: Command) => {
       const globals = globalsOf(command);
-      await withClient(globals, 'one command', (task) =>
+      await withTree(command, context, { path, depth: options.recursive === true ? Infinity : 0 }, (task) =>
         options.recursive === true ? listAll(task, path, globals, context) : listOne(task, path, globals, context),
       );
     });
-  examples(command, 'ls /', 'ls -R /services', 'ls /services -o json');
+  examples(addAtOptions(command), 'ls /', 'ls -R /services', 'ls /services -o json', 'ls /services --at 10m');
 }
 
-async function listOne({ client, call }: Task, path: string, { output }: GlobalOptions, context: Context) {
+async function listOne({ client, call }: Reading, path: string, { output }: GlobalOptions, context: Context) {
   const { children, stat } = await client.children(path, call);
   const names = children.toSorted();
   await report(context, output, {
@@ -32,7 +34,7 @@ async function listOne({ client, call }: Task, path: string, { output }: GlobalO
 }
 
 /** Streams text and ndjson output, because the tree may be large. */
-async function listAll({ client, call }: Task, path: string, { output }: GlobalOptions, context: Context) {
+async function listAll({ client, call }: Reading, path: string, { output }: GlobalOptions, context: Context) {
   const paths: string[] = [];
   for await (const found of descendants(client, path, call)) {
     if (output === 'text') context.stdout.write(line(found));

@@ -7,7 +7,8 @@ import type { WalkedNode } from '../../nodes/walk.ts';
 import { parseCount } from '../../lib/values.ts';
 import { byteText, colorsFor, examples, lines } from '../../lib/verb.ts';
 import type { Colors } from '../../lib/verb.ts';
-import { globalsOf, withClient } from '../../connection/with-client.ts';
+import { addAtOptions, withTree } from '../history/options.ts';
+import { globalsOf } from '../../connection/with-client.ts';
 
 interface TreeFlags {
   readonly depth?: string;
@@ -26,7 +27,7 @@ export function registerTree(program: Command, context: Context): void {
       const maxDepth = flags.depth === undefined ? Infinity : parseCount(flags.depth);
       const denied = new Set<string>();
       const nodes: WalkedNode[] = [];
-      await withClient(globals, 'one command', async ({ client, call }) => {
+      await withTree(command, context, { path, depth: maxDepth }, async ({ client, call }) => {
         const options = { maxDepth, onDenied: (hidden: string) => void denied.add(hidden) };
         for await (const node of walk(client, path, call, options)) nodes.push(node);
       });
@@ -39,7 +40,7 @@ export function registerTree(program: Command, context: Context): void {
       const text = () => lines(draw(nodes, { ...flags, maxDepth, denied, colors }));
       await report(context, globals.output, { value: { path, nodes: rows }, rows, text });
     });
-  examples(command, 'tree /', 'tree /kafka --depth 2 --stat', 'tree / -o json');
+  examples(addAtOptions(command), 'tree /', 'tree /kafka --depth 2 --stat', 'tree / -o json', 'tree /app --at 0x1f');
 }
 
 interface DrawOptions {

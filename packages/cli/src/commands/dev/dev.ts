@@ -96,6 +96,7 @@ function greet(
   if (caFile !== undefined) stderr.write(`${bold('trust')}   export NODE_EXTRA_CA_CERTS=${caFile}\n`);
   stderr.write(`${bold('try')}     ${commandName} -s ${connectString} tree /\n`);
   stderr.write(`        ${commandName} cli -server ${connectString}\n`);
+  stderr.write(`        ${commandName} -s ${connectString} history / -r --admin ${adminUrls[0]}\n`);
   if (ensembleDir !== undefined) {
     stderr.write(`        ${commandName} -s ${connectString} create /hello world\n`);
     stderr.write(`        ${commandName} -s ${connectString} trace /hello --admin ${adminUrls.join()}\n`);

@@ -11,6 +11,7 @@ const sheets: Readonly<Record<string, readonly (readonly [string, string])[]>> =
     ['read, update with a version check, delete', 'corral get /a; corral set /a new --version 3; corral rm /a'],
     ['from a file, from standard input', 'corral set /a @file; echo x | corral set /a -'],
     ['several writes in one transaction', "printf 'check /lock 0\\nset /a on\\n' | corral txn"],
+    ['see who changed a node, and revert it', 'corral history /a --since 1h; corral undo 0x1f; corral restore /a'],
     ['find nodes by size, age or content', 'corral find / --larger 64k --older 24h; corral grep -i host /'],
   ],
   move: [

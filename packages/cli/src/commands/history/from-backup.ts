@@ -1,0 +1,53 @@
+// Reads one history of a backup as an archive.
+
+import { ProtocolError } from '@corral/protocol';
+import type { Archive } from '@corral/server/history';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { warn } from '../../lib/user-input.ts';
+import { chainsOf, endOf, endTimeOf, readCatalog } from '../backup/catalog.ts';
+import { labelsInBackup } from '../backup/labels.ts';
+import { openStore } from '../backup/location.ts';
+import { contentsOf, partKeysOf } from '../backup/replay.ts';
+import { onwardsFrom } from '../backup/restore-point.ts';
+import { Damaged } from '../backup/store.ts';
+import type { Store } from '../backup/store.ts';
+
+export async function openBackup(location: string, history: string | undefined, context: Context, memoryMax: number) {
+  const store = await openStore(location, context.env);
+  const catalog = await readCatalog(store);
+  for (const { problem } of [...catalog.chains, ...catalog.others]) if (problem !== undefined) warn(context, problem);
+  const ids = [...new Set(catalog.chains.map((chain) => chain.history))];
+  if (ids.length === 0) throw new Error(`there is no backup in ${location}`);
+  if (history === undefined ? ids.length > 1 : !ids.includes(history))
+    throw new UsageError(`choose one of the backup's histories with --history: ${ids.join(', ')}`);
+  const chains = chainsOf(catalog.chains, history ?? ids[0]);
+  // Count the segments behind a lost one, so that a replay reports the gap instead of ending early.
+  const ends = chains.flatMap((chain) => [endOf(chain), ...chain.spare.map(({ to }) => to)]);
+  const archive: Archive = {
+    snapshots: chains.map((chain) => ({
+      zxid: chain.from.zxid,
+      time: chain.time,
+      read: () => objectsOf(store, partKeysOf(chain)),
+    })),
+    lastZxid: ends.reduce((last, { zxid }) => Math.max(last, zxid), 0),
+    lastTime: Math.max(...chains.map(endTimeOf)),
+    ttlNodes: chains.at(-1)!.ttlNodes,
+    memoryMax,
+    log(after) {
+      const first = chains.findLast((chain) => chain.from.zxid <= after && after <= endOf(chain).zxid);
+      const segments = (first === undefined ? [] : onwardsFrom(chains, first)).flatMap((chain) => chain.segments);
+      const keys = segments.filter(({ to }) => to.zxid > after).map(({ key }) => key);
+      return objectsOf(store, keys);
+    },
+  };
+  return { archive, labels: labelsInBackup(store, chains) };
+}
+
+async function* objectsOf(store: Store, keys: readonly string[]): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const { bytes } of contentsOf({ store }, keys)) yield bytes;
+  } catch (error) {
+    throw error instanceof Damaged ? new ProtocolError(error.message) : error;
+  }
+}

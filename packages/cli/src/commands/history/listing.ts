@@ -1,0 +1,135 @@
+// The output of `corral history`, oldest first.
+
+import { formatZxid } from '@corral/protocol';
+import { findDeletions, replay, subtreeScope, zxidSince } from '@corral/server/history';
+import type { Gap, Revision } from '@corral/server/history';
+import type { Moment } from '@corral/server/moment';
+import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { colorsFor, counted, line, lines } from '../../lib/verb.ts';
+import { Chroot, withHistory } from './source.ts';
+import type { History, Invocation, SourceFlags } from './source.ts';
+import { authorOf, authorText, changeJson, changeLines } from './values.ts';
+
+export interface HistoryFlags extends SourceFlags {
+  readonly recursive?: boolean;
+  readonly since?: Moment;
+  readonly deleted?: boolean;
+}
+
+const causeNotes = { request: '', sessionEnd: '  (the session ended)', restore: '  (undo or restore)' } as const;
+/** Limit on the characters of the formats that are printed as one document. */
+const documentMax = 128 << 20;
+
+export const gapText = ({ after, upTo, reason }: Gap): string =>
+  `the changes after ${formatZxid(after)} up to ${formatZxid(upTo)} are unknown: ${reason}`;
+
+const gapJson = ({ after, upTo, reason }: Gap) => ({ after: formatZxid(after), upTo: formatZxid(upTo), reason });
+
+function failOnGaps(gaps: readonly Gap[]): void {
+  if (gaps.length > 0)
+    throw new ProblemsFound(`the history has ${counted(gaps.length, 'gap')}:\n${gaps.map(gapText).join('\n')}`);
+}
+
+/** Streams text and ndjson, because a history may be long, and collects the rows for the other formats. */
+class ChangePrinter {
+  readonly rows: object[] = [];
+  last: Revision | undefined;
+  readonly #invocation: Invocation;
+  readonly #history: History;
+  #characters = 0;
+
+  constructor(invocation: Invocation, history: History) {
+    this.#invocation = invocation;
+    this.#history = history;
+  }
+
+  async print(revisions: readonly Revision[]): Promise<void> {
+    if (revisions.length === 0) return;
+    const { context, globals } = this.#invocation;
+    const [chroot, colors] = [new Chroot(globals), colorsFor(context.stdout, context, globals.color)];
+    let text = '';
+    for (const revision of revisions) {
+      const { txn } = revision;
+      const [author, path] = [await authorOf(txn, this.#history.labels), chroot.shown(revision.path)];
+      if (globals.output === 'text') {
+        if (txn !== this.last?.txn) text += line(colors.cyan(authorText(author)) + causeNotes[txn.cause]);
+        text += lines(changeLines(revision, path, colors));
+      } else {
+        const row = { ...author, previous: formatZxid(txn.previous), cause: txn.cause, ...changeJson(revision, path) };
+        if (globals.output === 'ndjson') text += line(JSON.stringify(row));
+        else this.#collect(row);
+      }
+      this.last = revision;
+    }
+    this.#history.hideProgress();
+    context.stdout.write(text);
+    await context.written?.();
+  }
+
+  #collect(row: object): void {
+    this.rows.push(row);
+    this.#characters += JSON.stringify(row).length;
+    if (this.#characters > documentMax)
+      throw new UsageError(`the history exceeds ${documentMax >> 20} MiB as one document; use -o ndjson or --since`);
+  }
+}
+
+export function listChanges(invocation: Invocation<HistoryFlags>, path: string): Promise<void> {
+  const { flags, globals, context } = invocation;
+  const top = new Chroot(globals).full(path);
+  return withHistory(invocation, async (history) => {
+    const { archive } = history;
+    const printer = new ChangePrinter(invocation, history);
+    const pending: Revision[] = [];
+    // Print between the chunks of the log, so that the replay waits for a slow reader.
+    async function* log(from: number): AsyncGenerator<Uint8Array> {
+      for await (const chunk of archive.log(from)) {
+        await printer.print(pending.splice(0));
+        yield chunk;
+      }
+    }
+    const range = { after: await zxidSince(archive, flags.since), upTo: archive.lastZxid };
+    const scope = subtreeScope(top, flags.recursive === true ? Infinity : 0);
+    const gaps = await replay({ ...archive, log }, scope, range, { changed: (one) => void pending.push(one) });
+    await printer.print(pending);
+    history.hideProgress();
+    const { rows, last } = printer;
+    const oldest = archive.snapshots[0].zxid;
+    const [after, upTo] = [range.after ?? oldest, range.upTo].map(formatZxid);
+    const value = { path, after, upTo, revisions: rows, gaps: gaps.map(gapJson) };
+    await report(context, globals.output, { value, rows, text: () => '' });
+    failOnGaps(gaps);
+    if (range.after === undefined && oldest > 0) context.stderr.write(`the retained history begins at ${after}\n`);
+    if (last === undefined) context.stderr.write(line(`no change of ${path} after ${after}`));
+    else if (last.op === 'delete' && last.path === top && last.before?.kind !== 'ephemeral')
+      context.stderr.write(line(`corral restore ${path} brings it back, with all that was deleted below it`));
+  });
+}
+
+export function listDeletions(invocation: Invocation<HistoryFlags>, path: string): Promise<void> {
+  const { flags, globals, context } = invocation;
+  const chroot = new Chroot(globals);
+  return withHistory(invocation, async ({ archive, labels, hideProgress }) => {
+    const search = { path: chroot.full(path), after: await zxidSince(archive, flags.since), limit: 1000 };
+    const { deletions, truncated, gaps } = await findDeletions(archive, search);
+    const rows = await Promise.all(
+      deletions.toReversed().map(async ({ txn, previous, path: top, nodes }) => ({
+        ...(await authorOf(txn, labels)),
+        previous: formatZxid(previous),
+        path: chroot.shown(top),
+        nodes,
+      })),
+    );
+    hideProgress();
+    await report(context, globals.output, {
+      value: { path, deletions: rows, truncated, gaps: gaps.map(gapJson) },
+      rows,
+      text: () =>
+        lines(rows.flatMap((row) => [authorText(row), `  delete ${row.path} (${counted(row.nodes, 'node')})`])),
+    });
+    failOnGaps(gaps);
+    if (truncated) context.stderr.write('older deletions are not listed; a longer path finds them\n');
+    else if (rows.length === 0) context.stderr.write(line(`no deleted node at or below ${path}`));
+  });
+}

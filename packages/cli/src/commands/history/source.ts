@@ -1,0 +1,94 @@
+// Opens the history that a command reads: from a server, a backup or a data directory.
+
+import { readdir } from 'node:fs/promises';
+import { totalmem } from 'node:os';
+import { join } from 'node:path';
+import { logFilesIn, snapshotsIn } from '@corral/core';
+import { pathProblem } from '@corral/protocol';
+import { HistoryError, directoryArchive, labelsInDirectory, observed } from '@corral/server/history';
+import type { Archive, ClientLabels } from '@corral/server/history';
+import { serversOf } from '../../connection/servers.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import type { Context } from '../../lib/context.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { progress } from '../../lib/progress.ts';
+import { absolutePath, below } from '../../nodes/subtree.ts';
+
+export interface SourceFlags {
+  readonly admin?: string;
+  readonly dataDir?: string;
+  readonly dataLogDir?: string;
+  readonly backup?: string;
+  readonly history?: string;
+}
+
+export interface Invocation<Flags = SourceFlags> {
+  readonly flags: Flags;
+  readonly globals: GlobalOptions;
+  readonly context: Context;
+}
+
+export interface History {
+  readonly archive: Archive;
+  readonly labels: ClientLabels;
+  /** Erases the progress line. Call it before printing. */
+  readonly hideProgress: () => void;
+}
+
+const memoryMax = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
+
+export async function withHistory<T>(invocation: Invocation, work: (history: History) => Promise<T>): Promise<T> {
+  const { archive, labels } = await open(invocation);
+  const shown = progress(invocation.context, 'MiB of snapshots and logs replayed');
+  let mib = 0;
+  const onRead = (bytes: number): void => {
+    mib += bytes / 2 ** 20;
+    if (mib >= 1) shown.count(Math.floor(mib));
+  };
+  try {
+    return await work({ archive: observed(archive, onRead), labels, hideProgress: shown.end });
+  } catch (error) {
+    if (!(error instanceof HistoryError) || error.kind === 'gap' || error.kind === 'tooLarge') throw error;
+    throw new CodedError(error.kind === 'notFound' ? 'NoNode' : 'BadVersion', error.message, { cause: error });
+  } finally {
+    shown.end();
+  }
+}
+
+async function open({ flags, globals, context }: Invocation): Promise<Omit<History, 'hideProgress'>> {
+  const { admin, dataDir, dataLogDir, backup, history } = flags;
+  if (dataLogDir !== undefined && dataDir === undefined) throw new UsageError('--data-log-dir needs --data-dir');
+  if (history !== undefined && backup === undefined) throw new UsageError('--history needs --backup');
+  if (backup !== undefined) return (await import('./from-backup.ts')).openBackup(backup, history, context, memoryMax);
+  if (dataDir === undefined) return (await import('./from-server.ts')).openServer(admin, globals, memoryMax);
+  const [snapDir, logDir] = [await filesDirOf(dataDir), await filesDirOf(dataLogDir ?? dataDir)];
+  if (snapshotsIn(await readdir(snapDir)).length === 0)
+    throw new UsageError(`${snapDir} has no snapshot to replay a log on; --data-dir must be the server's dataDir`);
+  if (logFilesIn(await readdir(logDir)).length === 0)
+    throw new UsageError(`${logDir} has no transaction log; name the server's dataLogDir with --data-log-dir`);
+  return { archive: await directoryArchive({ snapDir, logDir }, memoryMax), labels: labelsInDirectory(snapDir) };
+}
+
+/** Accepts a dataDir, and also its version-2. */
+const filesDirOf = async (dir: string): Promise<string> =>
+  (await readdir(dir)).includes('version-2') ? join(dir, 'version-2') : dir;
+
+/** Converts between the user's paths, which are below the chroot of --server, and those in the log. */
+export class Chroot {
+  readonly path: string;
+
+  constructor({ target }: GlobalOptions) {
+    this.path = serversOf(target).chroot || '/';
+  }
+
+  full(path: string): string {
+    const problem = pathProblem(path);
+    if (problem !== undefined) throw new UsageError(`invalid path "${path}": ${problem}`);
+    return absolutePath(this.path, below('/', path));
+  }
+
+  /** The ancestors of the chroot are shown as `/`. */
+  shown(full: string): string {
+    return below(this.path, full) || '/';
+  }
+}
