@@ -54,7 +54,8 @@ async function ask<T extends { readonly server: number }>(
   try {
     const target = new URL(`${url}${apiBase}${path}`);
     const answer = parse(await getJson(target, transportTo(target, facts), signal, bytesMax));
-    if (answer.server !== server) throw new Error(`server ${answer.server} answers there; check console.members`);
+    if (answer.server !== server)
+      throw new Error(`server ${answer.server} answers at the address of this member; check console.members`);
     return { answer };
   } catch (error) {
     return { server, url, reason: reasonOf(signal.aborted ? signal.reason : error, timeoutMs) };
