@@ -1,16 +1,16 @@
 // Measures how Kerberos logins affect the other sessions and the memory of a server: npm run bench -- kerberos. Quiet
-// periods alternate with logins. Another process logs in, so that it does not delay the session that measures.
+// periods alternate with new sessions without and with a login. Another process opens them.
 //
 //   --logins N   logins in all rounds together (10000)
 //   --rate N     logins per second (200)
-//   --rounds N   pairs of a quiet and a busy period (10)
+//   --rounds N   repetitions of the three periods (10)
 
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@corral/client';
 import { Kdc, helperOf } from '../../tests/harness/kdc.ts';
 import { program } from '../../tests/harness/places.ts';
-import { start } from '../../tests/harness/process.ts';
 import { Server } from '../../tests/harness/server.ts';
 import { optionsOf } from './common/options.ts';
 import { Samples, quantile, timed } from './common/samples.ts';
@@ -26,7 +26,7 @@ const server = await Server.start({ dir: scratchDir(), settings });
 const helper = await helperOf(server.pid!);
 const args = [program('bench/suites/kerberos-logins.ts'), `localhost:${server.port}`, (await kdc.add('alice')).keytab];
 // Real clients run on other machines, so these get only the CPU time that is left.
-const load = start('nice', ['-n', '19', process.execPath, ...args], {
+const load = spawn('nice', ['-n', '19', process.execPath, ...args], {
   env: { ...process.env, ...kdc.env },
   stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
 });
@@ -35,8 +35,8 @@ const client = await connect(server.connectString);
 await client.create('/probe', '');
 const samples = new Samples<number>();
 
-async function logIn(): Promise<void> {
-  load.send({ count: perRound, rate });
+async function openSessions(logsIn: boolean): Promise<void> {
+  load.send({ count: perRound, rate, logsIn });
   await once(load, 'message');
 }
 
@@ -52,17 +52,20 @@ async function probe(period: string, work: Promise<void>): Promise<void> {
 
 const megabytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MB`;
 
-await probe('warm-up', logIn());
+await probe('warm-up', openSessions(true));
 for (let round = 1; round <= rounds; round++) {
   await probe('quiet', sleep(quietMs));
-  const achieved = Math.round((1000 * perRound) / (await timed(() => probe('busy', logIn()))));
+  await probe('plain', openSessions(false));
+  const achieved = Math.round((1000 * perRound) / (await timed(() => probe('busy', openSessions(true)))));
   const memory = `server ${megabytes(server.usage().rss)}, helper ${megabytes(helper.rss())}`;
   console.log(`${round * perRound} logins, ${achieved} a second: ${memory}`);
 }
 for (const operation of ['read', 'write']) {
-  const [quiet, busy] = ['quiet', 'busy'].map((period) => quantile(samples.get(`${operation} ${period}`)!, 0.99));
-  const times = `${quiet.toFixed(2)} ms when quiet, ${busy.toFixed(2)} ms during logins`;
-  console.log(`p99 of a ${operation}: ${times}, ratio ${(busy / quiet).toFixed(2)} (goal: at most 2)`);
+  const [quiet, plain, busy] = ['quiet', 'plain', 'busy'].map((period) =>
+    quantile(samples.get(`${operation} ${period}`)!, 0.99),
+  );
+  const times = `${quiet.toFixed(2)} ms when quiet, ${plain.toFixed(2)} with plain sessions, ${busy.toFixed(2)} with logins`;
+  console.log(`p99 of a ${operation}: ${times}; logins to quiet ${(busy / quiet).toFixed(2)} (goal: at most 2)`);
   if (busy > 2 * quiet) process.exitCode = 1;
 }
 await kdc.close();

@@ -69,7 +69,6 @@ export class KerberosHelper {
       },
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       serialization: 'advanced',
-      detached: true,
     });
     const ended = (how: string): void => (this.#child === child ? this.#end(how, restartBackoffMs) : undefined);
     child.on('message', (reply: Reply) => this.#received(reply));

@@ -85,7 +85,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   SessionClosedRequireAuth: {
     meaning:
       'The server requires an identity of a certain scheme, such as sasl or x509, and has closed the connection.',
-    advice: 'authenticate with --auth sasl:user:password, or corral context add with --sasl or --cert',
+    advice:
+      'authenticate with --auth sasl:user:password or --auth kerberos, or corral context add with --sasl or --cert',
   },
   SessionExpired: {
     meaning:
@@ -116,6 +117,8 @@ export function adviceOn(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('op' in error) || !('code' in error) || typeof error.code !== 'string') {
     return undefined;
   }
+  // A failed Kerberos login has its own advice.
+  if (error.name === 'ConnectError' && error.message.includes('Kerberos')) return undefined;
   // A timeout while connecting needs the advice for an unreachable server, not a longer timeout.
   const code = error.name === 'ConnectError' && error.code === 'OperationTimeout' ? 'ConnectFailed' : error.code;
   return explanations[code]?.advice;

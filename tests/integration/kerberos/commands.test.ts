@@ -19,7 +19,7 @@ test('--auth, a context and the JAAS file of zkCli log in', async () => {
   const base = { ...kdc.env, CORRAL_CONFIG: join(kdc.dir, 'contexts.json') };
   const cli = (line: string, env = {}) =>
     run(process.execPath, [corral, ...line.split(' ')], { env: { ...base, ...env }, allowFailure: true });
-  expect(await cli(`ls / -s ${address} --auth kerberos`)).toContain('run kinit');
+  expect(await cli(`doctor -s ${address} --auth kerberos`)).toContain('run kinit');
   expect(await cli(`ls / -s ${address} --auth kerberos`, { KRB5CCNAME: await kdc.kinit(alice) })).toBe('zookeeper\n');
   expect(await cli(`ls / -s ${address} --auth kerberos:alice:${alice.keytab}`)).toBe('zookeeper\n');
   const CLIENT_JVMFLAGS = flagsOf(kdc.jaas({ Client: alice }));

@@ -48,7 +48,7 @@ test('a server with client threads replaces a crashed helper, which ends with th
   await using client = await connect(`localhost:${server.port}`, { sasl: kerberos(alice), timeout: 120_000 });
   expect(await saslIdOf(client)).toBe(alice.principal);
   const { rss } = await helperOf(server.pid!);
-  await server.stop('SIGKILL');
+  process.kill(server.pid!, 'SIGKILL');
   await until(() => rss() === 0);
 });
 
@@ -60,10 +60,10 @@ test('10,000 logins leak no memory', async () => {
     const one = async (): Promise<void> => (await connectOnce(`localhost:${server.port}`, sasl)).close();
     for (let done = 0; done < count; done += 20) await Promise.all(Array.from({ length: 20 }, one));
   };
-  await logins(3000);
+  await logins(10_000); // until the heaps stop growing
   const helpers = [await helperOf(server.pid!), await helperOf(process.pid)];
   const before = helpers.map(({ rss }) => rss());
   await logins(10_000);
   // A leaked context or credential has several kilobytes.
-  for (const [at, { rss }] of helpers.entries()) expect((rss() - before[at]) / 10_000).toBeLessThan(1000);
+  for (const [at, { rss }] of helpers.entries()) expect((rss() - before[at]) / 10_000).toBeLessThan(500);
 });

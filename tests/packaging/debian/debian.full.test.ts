@@ -1,11 +1,12 @@
 // The Debian package through its life in a minimal Debian: installed in a chroot, then started, upgraded and removed under
 // that system's own systemd.
 
-import { appendFileSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { step } from '../../harness/fixtures.ts';
 import { aptInstall } from '../../harness/install.ts';
+import { Kdc } from '../../harness/kdc.ts';
 import { asset } from '../../harness/places.ts';
 import { run, start, stop } from '../../harness/process.ts';
 import { eventually } from '../../harness/wait.ts';
@@ -36,6 +37,30 @@ if (isLong)
     const [first, second] = dirs.map((dir) => sha256(join(dir, readdirSync(dir)[0])));
     expect(second).toBe(first);
   });
+
+test('Kerberos names the missing library, and works under the unit once it is installed', async () => {
+  await aptInstall(['systemd-container']);
+  const [system, kdc] = [await debianRoot(), await Kdc.start()];
+  onTestFinished(() => kdc.close());
+  const key = await kdc.add('zookeeper/localhost');
+  const [jaas] = Object.values(kdc.jaas({ Server: { ...key, keytab: '/srv/keytab' } }));
+  // The system has no network, so its cache must hold the service ticket already.
+  const tickets = await kdc.kinit(await kdc.add('alice'), '-S', key.principal);
+  const files = { 'etc/krb5.conf': kdc.configFile, 'srv/keytab': key.keytab, 'srv/jaas': jaas, 'srv/tickets': tickets };
+  for (const [inside, file] of Object.entries(files)) cpSync(file, join(system, inside));
+  await pack('--out', join(system, 'srv'));
+  const libraries = ['libgssapi-krb5-2', 'libkrb5-3', 'libk5crypto3', 'libkrb5support0', 'libkeyutils1'];
+  await run('apt-get', ['download', ...libraries], { cwd: join(system, 'srv') });
+  const shell = await boot(system);
+  const flags = 'JVMFLAGS=-Djava.security.auth.login.config=/srv/jaas';
+  await shell(`dpkg --install /srv/corral_*.deb; systemctl set-environment ${flags}`);
+  await expect(shell(`${flags} corral doctor --config /etc/corral/zoo.cfg`)).rejects.toThrow('libgssapi-krb5-2');
+  await shell('dpkg --install /srv/lib*.deb');
+  await expect(shell(`${flags} runuser -u corral corral server /etc/corral/zoo.cfg`)).rejects.toThrow('not readable');
+  await shell('chown corral /srv/keytab; echo 127.0.0.1 localhost > /etc/hosts; systemctl restart corral');
+  const login = 'KRB5CCNAME=/srv/tickets CORRAL_AUTH=kerberos corral cli -server localhost whoami';
+  expect(await shell(login)).toContain('sasl: alice@');
+});
 
 test('the package is installed, started, upgraded and removed', async () => {
   await aptInstall(['systemd-container']);

@@ -1,5 +1,6 @@
 // The helper process: answers the calls of its parent, and ends with it.
 
+import { constants, getPriority, setPriority } from 'node:os';
 import type { Calls, Credentials, Reply, Request, Service, Step } from '../messages.ts';
 import { withAdvice } from './advice.ts';
 import { canonicalHost } from './canonical-hosts.ts';
@@ -8,6 +9,7 @@ import { checkKeytab } from './security-context.ts';
 import { forgetTickets } from './tickets.ts';
 
 const kdcTimeoutMs = 8000;
+const niceness = 5;
 
 /** The request continues after the timeout, so a later login finds the ticket of a slow KDC. */
 async function initiateInTime(credentials: Credentials, service: Service): Promise<Step> {
@@ -39,8 +41,14 @@ async function answer({ id, name, args }: Request): Promise<Reply> {
 
 // A normal exit would wait for pending calls to the KDC.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
-// systemd signals all processes of a service, and a leader's handover may still need logins.
-process.on('SIGTERM', () => undefined);
+// Terminals and systemd signal the whole process group, and the parent may need logins while it shuts down.
+for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => undefined);
+try {
+  // Established sessions go first when CPU time is short.
+  setPriority(Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW));
+} catch {
+  // A sandbox may forbid it.
+}
 process.on('message', (request: Request) => {
   void answer(request).then((reply) => process.send?.(reply, () => undefined));
 });
