@@ -32,6 +32,7 @@ export async function examineLive(
     // Without a session, report the status alone. A session is always attempted, because a server that blocks `srvr`
     // may still be serving.
     if (!(error instanceof Error) || error.name !== 'ConnectError' || hasCode(error, 'AuthFailed')) throw error;
+    if (error.message.includes('Kerberos')) throw error; // a server has answered, but the client has no ticket
     return { status, tree: null, clockAheadMs: null, writeMs: null };
   }
 }
