@@ -1,11 +1,11 @@
 // Random sequences of requests to Apache and to Corral: every response, event and tree must be the same.
 
 import { test } from 'vitest';
-import { seed, sized } from '../../harness/tier.ts';
+import { isFull, seed, sized } from '../../harness/tier.ts';
 import { Campaign } from './campaign.ts';
 import { startAlone } from './targets.ts';
 
-test('standalone servers respond alike', async () => {
+test.each(isFull ? ['apache', 'apache396'] : ['apache'])('a standalone server responds like %s', async (peer) => {
   const campaign = new Campaign(seed, sized('SEQUENCES', { ci: 300, full: 960 }));
-  await campaign.play(await startAlone('apache'), [await startAlone('corral')]);
+  await campaign.play(await startAlone(peer), [await startAlone('corral')]);
 });

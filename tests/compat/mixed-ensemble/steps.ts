@@ -12,7 +12,7 @@ import { Wire, body, op } from '../../harness/wire/wire.ts';
 import type { Part } from '../../harness/wire/wire.ts';
 
 /** The releases of Apache that can share an ensemble with Corral. */
-export const peers = ['apache', 'apache38'];
+export const peers = ['apache', 'apache396', 'apache38'];
 
 let written = 0;
 
