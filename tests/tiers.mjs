@@ -34,6 +34,7 @@ export const parts = {
   differential: { tier: 'ci', dirs: ['tests/compat/{differential,configurations}'] },
   apache: { tier: 'ci', dirs: ['tests/compat/{disk,mixed-ensemble,bounds,security}'] },
   clients: { tier: 'ci', dirs: ['tests/compat/{clients,recipes}'] },
+  systems: { tier: 'full', dirs: ['tests/compat/systems'] },
   browser: { tier: 'ci', dirs: ['tests/browser'] },
   bench: { tier: 'full', dirs: ['tests/bench'] },
   releases: { tier: 'ci', dirs: ['tests/compat/releases'] },
