@@ -37,8 +37,8 @@ const layers = {
   'server/src': `checksums text.ts admin-client util logging config cluster security storage data-tools history net threads host
     metrics tracing sessions status four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',
-  'server/src/http/api': 'common web session context tree operations events handlers',
-  'client/src': 'lib data sasl transport calls tracing session connection watches operations api',
+  'server/src/http/api': 'common web session context tree operations changes events handlers',
+  'client/src': 'lib data sasl transport calls tracing session connection watches operations changes api',
   'recipes/src': 'kernel locks election barriers counters caches nodes discovery queue work',
   'testing/src': 'time faults machine network servers api',
   'shell/src': 'text session commands interpreter',

@@ -3,6 +3,7 @@
 const suites: Readonly<Record<string, readonly [summary: string, run: () => Promise<unknown>]>> = {
   compare: ['Corral beside Apache, etcd or another build (default)', () => import('./suites/compare/main.ts')],
   api: ['how long HTTP requests block the event loop', () => import('./suites/api.ts')],
+  changes: ['write throughput beside change streams', () => import('./suites/changes.ts')],
   clients: ['the client beside other Node clients', () => import('./suites/clients/main.ts')],
   console: ['the cost of open tabs, and the time to first paint', () => import('./suites/console.ts')],
   explorer: ['how fast the explorer steps and rewinds', () => import('./suites/explorer.ts')],

@@ -16,6 +16,7 @@ const runs: [line: string, last: RegExp][] = [
   ['compare --quick --tls --only get --servers corral,canned', /canned +get[^]*### Latency/],
   ['compare --ensemble 3 --only life,failover --rounds 1 --kills 1 --znodes 99 --servers corral', /a round, s \| \d/],
   ['api --nodes 100 --rounds 1', /verify the log +\d/],
+  ['changes --rounds 1 --seconds 0.2', /stalled readers \| \d/],
   ['clients --rounds 1 --seconds 1 --only corral', /create \| 1000 \| corral \| \d/],
   ['console --rounds 1 --seconds 1 --starts 1', /first paint \| \d[^]*two tabs\W+\d/],
   ['explorer --events 200 --rewind 50', /events again +\d/],

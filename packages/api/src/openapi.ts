@@ -63,7 +63,10 @@ function operationOf(route: Route, components: Components): Json {
     responses: {
       [status]: {
         description: 'Success',
-        content: typeof response === 'string' ? { [response]: {} } : json(components.of(response)),
+        content:
+          typeof response === 'string'
+            ? { [response]: {}, ...(route.otherResponse && { [route.otherResponse]: {} }) }
+            : json(components.of(response)),
       },
       431: { description: 'The URL and the headers are longer than 16 KiB', content: json({ type: 'object' }) },
       '4XX': failure,

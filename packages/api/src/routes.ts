@@ -2,6 +2,7 @@
 
 import type { z } from 'zod';
 import type { Preconditions, RouteTable } from './route.ts';
+import { changeRoutes } from './routes/changes.ts';
 import { clientRoutes } from './routes/clients.ts';
 import { dataRoutes } from './routes/data.ts';
 import { ensembleRoutes } from './routes/ensemble.ts';
@@ -23,6 +24,7 @@ export const routes = {
   ...pastRoutes,
   ...clientRoutes,
   ...eventRoutes,
+  ...changeRoutes,
   ...metaRoutes,
   ...sessionRoutes,
   ...settingRoutes,

@@ -61,6 +61,12 @@ export type {
 export type { StreamEvent, WatchStream, WatchStreamOptions } from './watches/watch-stream.ts';
 export type { RemoveKind } from './watches/watch-manager.ts';
 
+// The change stream of Corral servers, over HTTP.
+export { changes } from './changes/changes.ts';
+export type { ChangesOptions } from './changes/changes.ts';
+export { ChangeStreamError } from './changes/events.ts';
+export type { ChangeEvent, NodeChange } from './changes/events.ts';
+
 // Errors: catch ZkError and branch on its code with `ZkError.is`.
 export {
   AuthFailedError,

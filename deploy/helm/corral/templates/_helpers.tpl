@@ -53,6 +53,9 @@ maxSessionTimeout={{ int64 .maxSessionTimeout }}
 4lw.commands.whitelist={{ .fourlwCommandsWhitelist }}
 autopurge.snapRetainCount={{ int64 .autopurge.snapRetainCount }}
 autopurge.purgeInterval={{ kindIs "string" .autopurge.purgeInterval | ternary .autopurge.purgeInterval (int64 .autopurge.purgeInterval) }}
+{{- if and (eq (toString .autopurge.snapRetainCount) "10") (eq (toString .autopurge.purgeInterval) "1") }}
+history.retainHours=24
+{{- end }}
 quorumListenOnAllIPs=true
 {{- if .tls.quorum.enabled }}
 sslQuorum=true

@@ -56,6 +56,7 @@ export const commands: readonly CommandRow[] = [
   row('More node commands', 'edit', () => import('./data/edit.ts')),
   row('More node commands', 'touch', () => import('./data/touch.ts')),
   row('More node commands', 'txn', () => import('./data/txn.ts')),
+  row('More node commands', 'changes', () => import('./data/changes.ts')),
   row('More node commands', 'quota', () => import('./data/quota.ts')),
   row('History', 'history', () => import('./history/history.ts')),
   row('History', 'undo', () => import('./history/undo.ts')),

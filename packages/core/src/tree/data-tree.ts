@@ -72,6 +72,7 @@ export class DataTree extends ReadView {
       case 'setData':
         return this.#applySetData(header, txn);
       case 'setAcl':
+        this.lastSetAclZxid = header.zxid;
         return this.#applySetAcl(txn);
       case 'check':
       case 'error':

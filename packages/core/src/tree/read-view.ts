@@ -31,6 +31,8 @@ export abstract class ReadView {
   readonly #pathScratch = new JuteWriter(256);
   /** Zxid of the last transaction applied. */
   lastZxid = 0 as Zxid;
+  /** The last setACL that was applied to this tree; 0 if there was none since its snapshot. */
+  lastSetAclZxid = 0;
   /** Bytes of all paths and data, for `approximate_data_size`. */
   dataBytes = 0;
   ephemeralCount = 0;

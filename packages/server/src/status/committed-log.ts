@@ -26,11 +26,25 @@ export async function readCommittedLog(
   facts: Facts,
   after?: number,
 ): Promise<CommittedLog | undefined> {
+  const page = await readCommitted(host, facts, after, pageBytes);
+  if (page === undefined) return undefined;
+  const { records, ...position } = page;
+  const framed = records.map(({ bytes, payloadEnd }) => bytes.subarray(0, payloadEnd + 1));
+  return { ...position, bytes: Buffer.concat([logFileHeader(), ...framed]) };
+}
+
+/** Like `readCommittedLog`, but returns the records, of about `bytesMax` bytes. */
+export async function readCommitted(
+  host: EngineHost,
+  facts: Facts,
+  after: number | undefined,
+  bytesMax: number,
+): Promise<(Omit<CommittedLog, 'bytes'> & { readonly records: readonly LogRecord[] }) | undefined> {
   // A read-only member has replayed its whole log, including proposals that may never commit.
   const isInSync = (): boolean => facts.mode() !== 'read-only' && facts.mode() !== 'looking';
   if (!isInSync()) return undefined;
   const { tree } = host.engine.inspect();
-  const position = { history: host.historyName(), lastZxid: tree.lastZxid, time: Date.now(), bytes: logFileHeader() };
+  const position = { history: host.historyName(), lastZxid: tree.lastZxid, time: Date.now(), records: [] };
   if (after === undefined) return { ...position, reach: 'follows' };
   // A zxid with counter 0 is not a transaction: for the same state, some members report it and others the last
   // transaction.
@@ -40,7 +54,7 @@ export async function readCommittedLog(
   const reader = readerOf(tree, logDir);
   const logs = await reader.files();
   const snapshots = snapshotsIn(await readdir(snapDir)).map(({ zxid }) => zxid);
-  const found = await pageOf(reader, { after, upTo: position.lastZxid });
+  const found = await pageOf(reader, { after, upTo: position.lastZxid }, bytesMax);
   // List the log files again: a concurrent purge may have left a gap in the transactions just read.
   const left = new Set((await reader.files()).map(({ name }) => name));
   if (!isInSync() || host.engine.inspect().tree !== tree || logs.some(({ name }) => !left.has(name))) return undefined;
@@ -52,12 +66,11 @@ export async function readCommittedLog(
     snapshots,
     oldestLog: logs.at(0)?.zxid,
   });
-  const records = found.slice(0, count).map(({ bytes, payloadEnd }) => bytes.subarray(0, payloadEnd + 1));
-  return { ...position, reach, bytes: Buffer.concat([logFileHeader(), ...records]) };
+  return { ...position, reach, records: found.slice(0, count) };
 }
 
 /** Reads one page of log records, starting at zxid `after` inclusive and stopping at any unreadable record. */
-async function pageOf(reader: LogReader, { after, upTo }: Span): Promise<LogRecord[]> {
+async function pageOf(reader: LogReader, { after, upTo }: Span, bytesMax: number): Promise<LogRecord[]> {
   const page: LogRecord[] = [];
   let bytes = 0;
   try {
@@ -67,7 +80,7 @@ async function pageOf(reader: LogReader, { after, upTo }: Span): Promise<LogReco
         if (record.zxid <= (page.at(-1)?.zxid ?? after - 1) || record.zxid > upTo) continue;
         page.push(record);
         if (record.zxid > after) bytes += record.payloadEnd;
-        if (bytes >= pageBytes) return page;
+        if (bytes >= bytesMax) return page;
       }
     }
   } catch (error) {

@@ -15,6 +15,7 @@ const sliceBytes = 64 << 10;
 const indexReadBytes = 512 << 10;
 /** Offset of the zxid in a record. */
 const zxidAt = recordPrefixBytes + 12;
+const timeAt = zxidAt + 8;
 
 /** Whole records of one file: the bytes [offset, end) hold the zxids `first` to `last`. */
 interface Extent {
@@ -108,6 +109,21 @@ export class LogReader {
     const names = new Set(files.map(({ name }) => name));
     for (const name of this.#indexes.keys()) if (!names.has(name)) this.#indexes.delete(name);
     return files;
+  }
+
+  /** The zxid of the first file that begins after `time`; Infinity if there is none. Reads one header per file. */
+  async firstFileAfter(time: number): Promise<number> {
+    for (const { name, zxid } of await this.files()) {
+      const field = Buffer.alloc(8);
+      const handle = await open(path.join(this.#dir, name)).catch(() => undefined);
+      try {
+        await handle?.read(field, 0, field.length, logHeaderBytes + timeAt);
+      } finally {
+        await handle?.close();
+      }
+      if (field.readBigInt64BE() > time) return zxid;
+    }
+    return Infinity;
   }
 
   /**

@@ -10,6 +10,9 @@ import { labelFilesIn } from './label-files.ts';
 
 const defaults = { hours: 24, bytesMax: 10 * 2 ** 30, diskShare: 0.1 };
 
+/** Some file systems do not report their size. */
+const unknownDisk = { bsize: 1, blocks: Infinity, bavail: Infinity };
+
 interface Named {
   readonly name: string;
   readonly zxid: number;
@@ -83,7 +86,7 @@ export async function planRetention(settings: LiveSettings, { snapDir, logDir }:
     labels: await measure(snapDir, labelFilesIn),
   };
   const bytes = sumOf(Object.values(files).flat());
-  const disks = [await statfs(snapDir), await statfs(logDir)];
+  const disks = await Promise.all([snapDir, logDir].map((dir) => statfs(dir).catch(() => unknownDisk)));
   const { historyMaxSizeMb } = settings.config;
   const bytesMax = Math.min(...disks.map((disk) => sizeLimit(historyMaxSizeMb, bytes, disk)));
   const retainMs = retainMsOf(settings);

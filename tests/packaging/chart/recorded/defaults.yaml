@@ -19,6 +19,7 @@ ConfigMap/corral:
       4lw.commands.whitelist=srvr, mntr, ruok
       autopurge.snapRetainCount=10
       autopurge.purgeInterval=1
+      history.retainHours=24
       quorumListenOnAllIPs=true
       sslQuorum=true
       admin.portUnification=true

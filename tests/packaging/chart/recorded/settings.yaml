@@ -7,6 +7,7 @@ ConfigMap/corral > data > zoo.cfg:
     - 4lw.commands.whitelist=srvr, mntr, ruok
     - autopurge.snapRetainCount=10
     - autopurge.purgeInterval=1
+    - history.retainHours=24
   added:
     - tickTime=1000
     - initLimit=30

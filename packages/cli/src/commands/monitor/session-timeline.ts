@@ -1,5 +1,6 @@
 // The text output of `corral session why`: merges the members' records of a session into one timeline.
 
+import { labelText } from '@corral/protocol';
 import { durationText, serverText } from '@corral/api';
 import type { SessionEnd, SessionView, Verdict, Visit } from '@corral/api';
 import { counted, lines } from '../../lib/verb.ts';
@@ -21,6 +22,7 @@ export function timelineText({ id, verdict, end, views, unheard }: Autopsy): str
   const omitted = views.reduce((sum, view) => sum + view.visitCount - view.visits.length, 0);
   const head = session && [
     `session ${id}, timeout ${durationText(session.timeoutMs)}, ${counted(session.ephemerals, 'ephemeral node')}`,
+    ...views.flatMap((view) => (view.session?.client ? [`client ${labelText(view.session.client)}`] : [])).slice(0, 1),
   ];
   const notes = [
     ...(omitted > 0 ? [`not shown: ${counted(omitted, 'earlier connection')}`] : []),

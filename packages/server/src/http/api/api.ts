@@ -123,7 +123,8 @@ export class Api {
       code = 0;
       if (route.status !== undefined) reply.code(route.status);
       if (reply.statusCode === 304) reply.send();
-      else if (typeof route.response === 'string') reply.type(route.response).send(answer);
+      else if (typeof route.response === 'string')
+        reply.type(String(reply.getHeader('content-type') ?? route.response)).send(answer);
       else sendJson(reply, answer);
     } finally {
       // Audit only administrative routes here: the request pipeline already audits znode writes.

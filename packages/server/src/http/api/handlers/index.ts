@@ -1,6 +1,7 @@
 // The handler of each route. A route without one does not compile.
 
 import type { Handlers } from '../context/call.ts';
+import { changeHandlers } from './changes.ts';
 import { clientHandlers } from './clients.ts';
 import { dataHandlers } from './data.ts';
 import { ensembleHandlers } from './ensemble.ts';
@@ -24,6 +25,7 @@ export const handlersOf = (callers: Callers): Handlers => ({
   ...pastHandlers(),
   ...clientHandlers(callers),
   ...eventHandlers(),
+  ...changeHandlers(),
   ...metaHandlers(),
   ...sessionHandlers,
   ...settingHandlers,

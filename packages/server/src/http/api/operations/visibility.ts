@@ -96,6 +96,11 @@ export class Visibility {
     return tree.aversion(node) <= 0 || isPresent;
   }
 
+  /** `open`: no ACL denied the caller at zxid `at`. `former`: the access rules of that time are unknown. */
+  periodOf(at: number): 'open' | 'restricted' | 'former' {
+    return this.#precedesRulesOrRestore(at) ? 'former' : at > this.#openAfter ? 'open' : 'restricted';
+  }
+
   /** True if ACLs and access rules hide nothing in these log records, which begin at zxid `first`. */
   seesAllOf(bytes: Buffer, first: number): boolean {
     const isOpen = first > this.#openAfter && !this.#precedesRulesOrRestore(first);

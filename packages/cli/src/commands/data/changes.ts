@@ -1,0 +1,104 @@
+// corral changes <path>: prints the change stream, and resumes it on another member after a failure.
+
+import { changes } from '@corral/client';
+import type { ChangeEvent, NodeChange } from '@corral/client';
+import { formatHostPort } from '@corral/protocol';
+import { fetchWith } from '@corral/server/cluster';
+import type { AdminPort } from '@corral/server/cluster';
+import type { Command } from 'commander';
+import { adminServers, authorizationOf } from '../../admin-client/servers.ts';
+import { serversOf } from '../../connection/servers.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import type { Context } from '../../lib/context.ts';
+import { CodedError, UsageError, hasCode } from '../../lib/exit-codes.ts';
+import { dataJson, hex, printJson } from '../../lib/output.ts';
+import { examples, line, lines } from '../../lib/verb.ts';
+
+interface ChangesFlags {
+  readonly since?: string;
+  readonly follow: boolean;
+  readonly admin?: string;
+}
+
+export function registerChanges(program: Command, context: Context): void {
+  const command = program
+    .command('changes')
+    .argument('[path]', 'root of the subtree', '/')
+    .option('--since <position>', 'start after the position of an event, a zxid or a time such as 10m, or at "oldest"')
+    .option('--no-follow', 'exit after the last committed transaction')
+    .option('--admin <host:port,...>', 'AdminServers to read from (default: port 8080 on the hosts of --server)')
+    .description('print every committed change of a subtree, with its value')
+    .action((path: string, flags: ChangesFlags, command: Command) =>
+      print(path, flags, globalsOf(command), context).catch((error: unknown) => {
+        const { message } = error as Error;
+        if (hasCode(error, 'BadArguments')) throw new UsageError(`--since: ${message.replace(/^after: /, '')}`);
+        if (!hasCode(error, 'ConnectFailed')) throw error;
+        throw new CodedError('ConnectFailed', `${message}\nname the AdminServers with --admin host:port,...`);
+      }),
+    );
+  examples(command, 'changes /app', 'changes /app --since 10m --no-follow', 'changes / --since oldest -o ndjson');
+}
+
+const urlOf = (server: AdminPort): string =>
+  `${server.tls === undefined ? 'http' : 'https'}://${formatHostPort(server)}${server.commandUrl?.replace(/\/commands$/, '') ?? ''}`;
+
+async function print(path: string, flags: ChangesFlags, globals: GlobalOptions, context: Context): Promise<void> {
+  if (!path.startsWith('/')) throw new UsageError(`the path ${path} must start with /`);
+  const address = serversOf(globals.target);
+  const chroot = address.chroot.replace(/\/$/, '');
+  const servers = await adminServers(flags.admin, globals, 'named');
+  const { sasl } = globals.target;
+  let isSuspended = false;
+  const events = changes(servers.map(urlOf), path === '/' ? chroot || '/' : chroot + path, {
+    after: flags.since,
+    follow: flags.follow,
+    authorization:
+      sasl && 'password' in sasl ? `sasl ${sasl.username}:${sasl.password}` : authorizationOf(globals, address),
+    timeout: flags.follow ? undefined : globals.timeout,
+    signal: context.interrupted(),
+    fetch: (url, init) => fetchWith(servers.find((server) => url.startsWith(`${urlOf(server)}/`))?.tls)(url, init),
+    onRetry({ code, message }) {
+      if (!isSuspended && code === 'ConnectFailed') context.stderr.write(`${message}\nreconnecting\n`);
+      isSuspended = true;
+    },
+  });
+  let position: string | undefined;
+  for await (const event of events) {
+    if (flags.follow && (isSuspended || position === undefined))
+      context.stderr.write(line(`following ${path} after ${hex(event.zxid)}`));
+    isSuspended = false;
+    ({ position } = event);
+    if (globals.output === 'text') context.stdout.write(eventText(event, chroot));
+    else await printJson(context, 'ndjson', eventJson(event, chroot));
+    await context.written?.();
+  }
+  if (position !== undefined && globals.output === 'text')
+    context.stderr.write(line(`continue with --since ${position}`));
+}
+
+function changeJson(
+  { data, ...change }: NodeChange,
+  chroot: string,
+): Omit<NodeChange, 'data'> & { data?: string | null; encoding?: string } {
+  const value = data === undefined ? undefined : dataJson({ data: data ?? new Uint8Array(), hasData: data !== null });
+  return { ...change, path: change.path.slice(chroot.length) || '/', ...value };
+}
+
+const eventJson = (event: ChangeEvent, chroot: string): object => ({
+  ...event,
+  zxid: hex(event.zxid),
+  ...(event.type === 'txn' && { changes: event.changes.map((change) => changeJson(change, chroot)) }),
+});
+
+function eventText(event: ChangeEvent, chroot: string): string {
+  if (event.type === 'reset') return line(`reset at ${hex(event.zxid)}: ${event.detail}`);
+  if (event.type !== 'txn') return '';
+  return lines(
+    event.changes.map((change) => {
+      const { op, path, data, encoding, withheld } = changeJson(change, chroot);
+      const value = withheld ? '(withheld)' : encoding === 'base64' ? `base64:${data}` : data;
+      return `${event.time.toISOString()} ${hex(event.zxid)} ${op} ${path}${value ? ` ${value}` : ''}`;
+    }),
+  );
+}

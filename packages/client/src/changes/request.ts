@@ -1,0 +1,66 @@
+// One HTTP request for the change stream.
+
+import { encodeText } from '@corral/protocol';
+import { systemClock } from '../lib/clock.ts';
+import { onAbort } from '../lib/abort.ts';
+import { ChangeStreamError, parseEvent } from './events.ts';
+import type { ChangeEvent } from './events.ts';
+
+/** A server sends a progress event every five seconds. */
+const silenceMsMax = 15_000;
+const lineLengthMax = 256 << 20;
+
+export interface RequestOptions {
+  readonly authorization?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+  readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
+}
+
+/** The server runs, but has no quorum at the moment. */
+export class Unavailable extends Error {}
+
+/** Yields the events of one response. It reads from the socket only while the consumer waits for an event. */
+export async function* requestEvents(url: string, options: RequestOptions): AsyncGenerator<ChangeEvent, undefined> {
+  const { authorization, signal, fetch: send = fetch } = options;
+  const ended = new AbortController();
+  const forget = onAbort(signal, () => ended.abort(signal?.reason));
+  const inTime = <T>(step: Promise<T>): Promise<T> =>
+    step.finally(systemClock.after(silenceMsMax, () => ended.abort(new Error(`no data for ${silenceMsMax / 1000} s`))));
+  try {
+    // A header is a string of bytes, and the server reads a password as UTF-8.
+    const headers =
+      authorization === undefined ? {} : { authorization: String.fromCharCode(...encodeText(authorization)) };
+    const response = await inTime(send(url, { headers, signal: ended.signal, redirect: 'error' }));
+    if (!response.ok || response.body === null || !hasType(response, 'application/x-ndjson'))
+      throw await inTime(refusalOf(response));
+    const reader = (response.body as ReadableStream<Uint8Array>).getReader();
+    const decoder = new TextDecoder();
+    for (let rest = ''; rest.length <= lineLengthMax;) {
+      const { done, value } = await inTime(reader.read());
+      if (done) return;
+      const lines = decoder.decode(value, { stream: true }).split('\n');
+      lines[0] = rest + lines[0];
+      rest = lines.pop()!;
+      for (const line of lines) if (line.trim() !== '') yield parseEvent(line);
+    }
+    throw new Error(`an event is longer than ${lineLengthMax} characters`);
+  } finally {
+    forget();
+    ended.abort();
+  }
+}
+
+const hasType = ({ headers }: Response, type: string): boolean =>
+  headers.get('content-type')?.startsWith(type) === true;
+
+async function refusalOf(response: Response): Promise<Error> {
+  const { status } = response;
+  if (status === 404 || !hasType(response, 'application/problem+json'))
+    return new Error(
+      `no change stream (status ${status}): it needs the AdminServer of a recent Corral, with console.mode not off`,
+    );
+  const { detail } = (await response.json()) as { detail: string };
+  if (status === 401 || status === 403) return new ChangeStreamError('NoAuth', detail);
+  if (status === 400) return new ChangeStreamError('BadArguments', detail);
+  return status === 503 ? new Unavailable(detail) : new Error(detail);
+}

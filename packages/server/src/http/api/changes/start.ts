@@ -1,0 +1,100 @@
+// Finds the position at which a change stream starts, and explains why a stream cannot continue.
+
+import { ProblemError } from '@corral/api';
+import { formatZxid } from '@corral/protocol';
+import { parseMoment, timeForms } from '../../../history/moment.ts';
+import { readCommitted } from '../../../status/committed-log.ts';
+import { DamagedLog, readerOf, recordsOf } from '../../../storage/log-reader.ts';
+import type { LogReader } from '../../../storage/log-reader.ts';
+import { historyReach } from '../../../storage/retention.ts';
+import type { Call } from '../context/call.ts';
+import { outlineOf } from '../operations/txn-outline.ts';
+import type { Ending } from './events.ts';
+import { parsePosition } from './position.ts';
+import type { Position } from './position.ts';
+
+const logsOf = ({ host }: Call): LogReader => readerOf(host.engine.inspect().tree, host.disk.dirs.logDir);
+const lastZxidOf = ({ host }: Call): number => host.engine.inspect().tree.lastZxid;
+
+/** The zxid before the oldest transaction in the log. */
+async function oldestOf(call: Call): Promise<number> {
+  const first = (await logsOf(call).files()).at(0)?.zxid ?? Infinity;
+  return Math.max(call.host.restoredAt, Math.min(first - 1, lastZxidOf(call)));
+}
+
+export async function endingAt(zxid: number, why: 'lost' | 'foreign', call: Call): Promise<Ending> {
+  if (why === 'foreign') {
+    const detail = `${formatZxid(zxid)} is not in the history of this server: it is from another ensemble or from before a restore, or it was never committed`;
+    return { type: 'reset', reason: 'history', detail };
+  }
+  const oldest = await oldestOf(call);
+  const detail =
+    zxid < oldest
+      ? `the transactions after ${formatZxid(zxid)} are no longer retained: the log begins after ${formatZxid(oldest)} (see history.retainHours)`
+      : `the log is missing or damaged after ${formatZxid(zxid)}: try another member, and run corral doctor --data-dir`;
+  return { type: 'compacted', oldest: formatZxid(oldest), detail };
+}
+
+/** Resolves the parameter `after`. Throws ProblemError if it is invalid or in the future, or the server is not in sync. */
+export async function startOf(text: string, follow: boolean, call: Call): Promise<Position | Ending> {
+  const { host, facts } = call;
+  const unavailable = new ProblemError(
+    'Unavailable',
+    'this server is not in sync with a quorum, or its log files just changed',
+  );
+  if (!host.engine.isServing) throw unavailable;
+  const given = parsePosition(text);
+  if (given !== undefined && given.history !== host.historyName()) return endingAt(given.zxid, 'foreign', call);
+  // A member may lag behind the leader. That does not matter to a reader that follows from a position which it has.
+  const mayLag = follow && given !== undefined && given.zxid <= lastZxidOf(call);
+  if (facts.ensemble() !== undefined && !mayLag) await call.session.call('sync', { path: '/' });
+  const zxid = given?.zxid ?? (await zxidOf(text, call));
+  if (typeof zxid !== 'number') return zxid;
+  const log = await readCommitted(host, facts, zxid, 1);
+  if (log === undefined) throw unavailable;
+  if (log.reach === 'behind' && given === undefined)
+    throw new ProblemError(
+      'BadRequest',
+      `${text} is in the future: the last committed zxid is ${formatZxid(log.lastZxid)}`,
+    );
+  if (log.reach === 'behind' || zxid < host.restoredAt) return endingAt(zxid, 'foreign', call);
+  if (log.reach !== 'follows') return endingAt(zxid, log.reach, call);
+  const expected = given?.time ?? 0;
+  const time = log.records.at(0)?.zxid === zxid ? outlineOf(log.records[0]).time : expected;
+  return expected === 0 || time === expected ? { history: log.history, zxid, time } : endingAt(zxid, 'foreign', call);
+}
+
+async function zxidOf(text: string, call: Call): Promise<number | Ending> {
+  if (text === 'now') return lastZxidOf(call);
+  if (text === 'oldest') return oldestOf(call);
+  const moment = parseMoment(text, Date.now());
+  if (moment === undefined)
+    throw new ProblemError(
+      'BadRequest',
+      `after: expected the position of an event, oldest, now, a zxid such as 0x1f, or ${timeForms}`,
+    );
+  if ('zxid' in moment) return moment.zxid;
+  if (moment.time > Date.now())
+    throw new ProblemError('BadRequest', `${text} is in the future, by the clock of the server`);
+  return lastBefore(moment.time, call).catch((error: unknown) => {
+    throw error instanceof DamagedLog ? new ProblemError('Conflict', error.message) : error;
+  });
+}
+
+/** The last transaction at or before `time`. */
+async function lastBefore(time: number, call: Call): Promise<number | Ending> {
+  const oldest = await oldestOf(call);
+  const upTo = Math.min(lastZxidOf(call), (await logsOf(call).firstFileAfter(time)) - 1);
+  for await (const slice of logsOf(call).slices({ after: oldest, upTo }, 'newest')) {
+    call.signal.throwIfAborted();
+    const records = recordsOf(slice).filter(({ zxid }) => zxid > oldest && zxid <= upTo);
+    if (records.length > 0 && outlineOf(records[0]).time <= time)
+      return records.findLast((record) => outlineOf(record).time <= time)!.zxid;
+  }
+  const reach = historyReach(call.host.disk.dirs);
+  // Nothing happened before the snapshot of a new server.
+  if (reach !== undefined && call.host.restoredAt <= reach.zxid && (reach.zxid === 0 || reach.since <= time))
+    return reach.zxid;
+  const detail = `${new Date(time).toISOString()} is before the retained history, which begins after ${formatZxid(oldest)} (see history.retainHours)`;
+  return { type: 'compacted', oldest: formatZxid(oldest), detail };
+}

@@ -1,0 +1,149 @@
+// One change stream. It reads the next page of the log only when its reader has taken the last one.
+
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { ProblemError } from '@corral/api';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import type { Call } from '../context/call.ts';
+import { isWithin } from '../operations/visibility.ts';
+import type { ReaderAccess } from './access.ts';
+import { changeText, endingText, progressText, resetText, txnText } from './events.ts';
+import type { Format } from './events.ts';
+import type { Page, Pages } from './pages.ts';
+import type { Position } from './position.ts';
+import { endingAt } from './start.ts';
+
+/** Intervals of progress events: while the position moves, and while it does not. */
+const progressMs = { moving: 1000, idle: 5000 };
+/** A reader that does not take a page within this time is disconnected, which frees its place. It can resume. */
+const stalledMsMax = 60_000;
+const renderingsCached = 4;
+/** Text is encoded in pieces of this length, because long-lived strings slow the garbage collector. */
+const pieceLength = 32_768;
+
+export interface StreamParts {
+  readonly call: Call;
+  readonly pages: Pages;
+  /** The tree that `pages` belongs to. */
+  readonly tree: { readonly lastZxid: number };
+  readonly access: ReaderAccess;
+  readonly path: string;
+  readonly format: Format;
+  readonly follow: boolean;
+}
+
+export class ChangeStream {
+  readonly output = new PassThrough();
+  readonly #parts: StreamParts;
+  /** The last committed zxid when the stream was opened. */
+  readonly #goal: number;
+  #position: Position;
+  #reported = { zxid: -1, at: -Infinity };
+
+  constructor(parts: StreamParts, start: Position) {
+    this.#parts = parts;
+    this.#position = start;
+    this.#goal = parts.tree.lastZxid;
+  }
+
+  /** Resolves when the stream is over. If it ends early, the reader learns the reason when it reconnects. */
+  async run(): Promise<void> {
+    const { signal, reply, onError } = this.#parts.call;
+    try {
+      while (await this.#step());
+      this.output.end();
+    } catch (error) {
+      if (!signal.aborted && !(error instanceof ProblemError)) onError(error);
+      reply.raw.destroy();
+    }
+  }
+
+  async #step(): Promise<boolean> {
+    const { call, pages, tree, format, follow } = this.#parts;
+    const { zxid } = this.#position;
+    await this.#reportProgress();
+    if (!follow && zxid >= this.#goal) return false;
+    const page = zxid < tree.lastZxid ? await pages.after(zxid, call) : 'retry';
+    if (call.signal.aborted || !call.host.engine.isServing || call.host.engine.inspect().tree !== tree) return false;
+    if (page === 'lost' || page === 'foreign') {
+      await this.#write(endingText(format, await endingAt(zxid, page, call)));
+      return false;
+    }
+    if (page !== 'retry') {
+      await this.#write(await this.#textOf(page));
+      this.#position = page.end;
+    }
+    if (page === 'retry' || (page.isLast && follow)) await pages.tick();
+    return true;
+  }
+
+  async #reportProgress(): Promise<void> {
+    const { zxid } = this.#position;
+    const hasJustCaughtUp = zxid >= this.#goal && this.#reported.zxid < this.#goal;
+    const intervalMs = zxid === this.#reported.zxid ? progressMs.idle : progressMs.moving;
+    if (!hasJustCaughtUp && performance.now() - this.#reported.at < intervalMs) return;
+    this.#checkAccess();
+    this.#reported = { zxid, at: performance.now() };
+    await this.#write(progressText(this.#parts.format, this.#position, zxid >= this.#goal));
+  }
+
+  #checkAccess(): void {
+    if (!this.#parts.access.refresh()) throw new ProblemError('NoAuth');
+  }
+
+  #textOf(page: Page): Promise<Buffer> {
+    const { call, access, format, path, pages } = this.#parts;
+    const { zxid } = this.#position;
+    this.#checkAccess();
+    const entries = page.byPath.get(path) ?? page.entries;
+    if (entries.length === 0) return Promise.resolve(Buffer.alloc(0));
+    const render = (limits?: ReaderAccess): Promise<Buffer> =>
+      call.scans.run((pace) => pages.budget.charged(this.#render(entries, limits, pace)));
+    if (!access.seesAllAfter(zxid)) return render(access);
+    const key = `${format} ${zxid} ${path}`;
+    const text = page.rendered.get(key) ?? render();
+    if (page.rendered.size < renderingsCached) page.rendered.set(key, text);
+    return text.catch((error: unknown) => {
+      page.rendered.delete(key);
+      throw error;
+    });
+  }
+
+  /** The events of a page. Consecutive resets become one. */
+  *#render(entries: Page['entries'], access: ReaderAccess | undefined, pace: Pace): Steps<Buffer> {
+    const { call, format } = this.#parts;
+    const pieces: Buffer[] = [];
+    let [text, lastReset] = ['', ''];
+    for (const entry of entries) {
+      if (entry.zxid <= this.#position.zxid) continue;
+      let changes: string[] | undefined;
+      let { reset } = entry;
+      for (const change of entry.changes) {
+        if (!isWithin(change.path, this.#parts)) continue;
+        const seen = access?.judge(change, entry.zxid) ?? 'all';
+        if (seen === 'unknown') reset ??= 'access';
+        else if (seen !== 'denied')
+          (changes ??= []).push(changeText(change, seen === 'all' && !call.isMasked(change.path)));
+        if (pace.isDue(100 + change.path.length)) yield;
+      }
+      if (reset !== undefined) lastReset = resetText(format, entry, reset);
+      else if (changes !== undefined) {
+        text += lastReset + txnText(format, entry, changes);
+        lastReset = '';
+      }
+      if (text.length < pieceLength) continue;
+      pieces.push(Buffer.from(text));
+      text = '';
+      if (pace.isDue(pieceLength)) yield;
+    }
+    return Buffer.concat([...pieces, Buffer.from(text + lastReset)]);
+  }
+
+  async #write(text: Buffer | string): Promise<void> {
+    this.#parts.pages.budget.chargeBytes(text.length);
+    if (text.length === 0 || this.output.write(text)) return;
+    const { reply, signal } = this.#parts.call;
+    const timer = setTimeout(() => reply.raw.destroy(), stalledMsMax).unref();
+    await once(this.output, 'drain', { signal }).finally(() => clearTimeout(timer));
+  }
+}
