@@ -4,7 +4,7 @@
 
 /** The first words of rows in the migration guide's table. */
 export const refusals = {
-  java: 'Kerberos, custom Java classes',
+  java: 'Custom Java classes',
   incomplete: 'A protection that is misspelled',
   overlooked: 'A setting that ZooKeeper overlooks',
   revocation: 'With TLS: OCSP',
