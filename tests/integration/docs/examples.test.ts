@@ -40,12 +40,14 @@ function examplesOf(page: string): Example[] {
 const tools = {
   corral: `#!/bin/sh\nexec '${process.execPath}' '${join(root, 'packages/cli/bin/corral.js')}' "$@"\n`,
   curl: `#!${process.execPath}
-const [url, at] = [process.argv.at(-1), process.argv.indexOf('--cacert')];
-const ca = at < 0 ? undefined : require('node:fs').readFileSync(process.argv[at + 1]);
-require(url.split(':')[0]).get(url, { ca, agent: false }, (response) => {
+const values = (flag) => process.argv.filter((_, at) => process.argv[at - 1] === flag);
+const [url, [caFile], [body]] = [process.argv.at(-1), values('--cacert'), values('-d')];
+const ca = caFile && require('node:fs').readFileSync(caFile);
+const headers = Object.fromEntries(values('-H').map((line) => line.split(': ')));
+require(url.split(':')[0]).request(url, { method: body ? 'POST' : 'GET', headers, ca, agent: false }, (response) => {
   if (process.argv.includes('-fsS') && response.statusCode >= 400) process.exitCode = 22;
   response.pipe(process.stdout);
-});\n`,
+}).end(body);\n`,
   nc: `#!${process.execPath}
 const [host, port] = process.argv.slice(-2);
 const socket = require('node:net').connect(Number(port), host);
