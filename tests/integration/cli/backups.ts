@@ -41,7 +41,7 @@ export class Scene {
     const admin = { 'admin.enableServer': true, 'admin.serverPort': 0, 'admin.rateLimiterIntervalInMS': 0 };
     const { dataDir } = this;
     this.server = await startServer({ clientPort: 0, dataDir, preAllocSize: 64, ...admin, ...settings });
-    this.client = await connect(`127.0.0.1:${this.server.port}`);
+    this.client = await connect(`127.0.0.1:${this.server.port}`, { failFast: false });
   }
 
   async stop(): Promise<void> {

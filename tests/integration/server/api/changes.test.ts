@@ -98,6 +98,20 @@ describe('a position', () => {
     await expect(eventsOf(urlsOf(scene), '/', { after })).rejects.toMatchObject({ code: 'OtherHistory' });
   });
 
+  it('before an epoch whose log is missing ends the stream, although the zxids show no gap', async () => {
+    const scene = await Scene.begin();
+    const ports = await freePorts(2);
+    writeFileSync(join(scene.dataDir, 'myid'), '1');
+    for (const path of ['/second', '/third']) {
+      await scene.stop();
+      await scene.start({ standaloneEnabled: false, 'server.1': `127.0.0.1:${ports.join(':')}` });
+      await scene.client.create(path, '');
+    }
+    expect(await changeLines(urlsOf(scene), '/')).toEqual(['create /value first', 'create /second', 'create /third']);
+    rmSync(join(scene.dataDir, 'version-2', 'log.100000001'));
+    expect(await cli(scene, 'oldest')).toMatchObject(failing(1, 'missing or damaged'));
+  });
+
   it.each(['purged', 'missing', 'damaged'])('before a log that is %s ends the stream at the gap', async (fault) => {
     const scene = await Scene.begin();
     for (const value of ['second', 'third']) await restart(scene).then(() => scene.set(value));
