@@ -14,9 +14,6 @@ export type { Alert, Ensemble, Member, ReconfigPreview, Samples } from './routes
 export type { Change, Decision, Txn } from './routes/history.ts';
 export type { Credentials, Me } from './routes/login.ts';
 export type { Child, Match } from './routes/tree.ts';
-export { clientLabel } from './values.ts';
-export { labelText } from '@corral/protocol';
-export type { ClientLabel } from '@corral/protocol';
 export { streamEvents, topics } from './topics.ts';
 export type { EventData, EventName, Topic, TopicName, TopicText } from './topics.ts';
 export type { AclEntry, Encoding, Identity, Node, NodeAcl, Stat } from './values.ts';

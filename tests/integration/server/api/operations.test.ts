@@ -116,7 +116,7 @@ describe('GET /watches', () => {
 
 describe('GET /storage', () => {
   it('lists the files with the plan that a purge has, and finds damage in them', async () => {
-    await using server = await apiServer({ snapCount: 20 });
+    await using server = await apiServer({ snapCount: 20, 'history.retainHours': 0 });
     const client = await server.wire();
     const dir = join(server.server.config.dataDir, 'version-2');
     for (let i = 0; i < 100; i++) {
