@@ -9,6 +9,9 @@ export const apacheVersions: Readonly<Record<string, string>> = {
   apache: '3.9.5',
   apache396: '3.9.6',
   apache38: '3.8.0',
+  apache37: '3.7.2',
+  apache36: '3.6.4',
+  apache35: '3.5.10',
   apache34: '3.4.14',
 };
 

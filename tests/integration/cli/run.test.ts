@@ -29,8 +29,8 @@ describe('corral', () => {
       "corral: unknown command 'status'\nuse corral cluster status or corral migrate status\n",
     );
     expect(await errorOf('delete')).toMatch(/^corral: unknown command 'delete'\nuse corral rm, or corral cli delete/);
-    expect(await errorOf('restore')).toBe(
-      "corral: unknown command 'restore'\nuse corral backup restore or corral snapshot restore\n",
+    expect(await errorOf('verify')).toBe(
+      "corral: unknown command 'verify'\nuse corral backup verify or corral log verify\n",
     );
     expect(await errorOf('metrics')).toBe("corral: unknown command 'metrics'\nuse corral mntr\n");
     expect(await errorOf('craete')).toContain('(Did you mean create?)');

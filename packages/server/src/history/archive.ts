@@ -1,6 +1,8 @@
 // The source of a replay: snapshots and committed transactions from a data directory, a backup or a server.
 
-import { SnapshotReader } from '@corral/core';
+import { randomInt } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { RestoredState, SnapshotReader } from '@corral/core';
 import type { SnapshotSink, SnapshotSummary } from '@corral/core';
 import { ProtocolError, formatZxid } from '@corral/protocol';
 
@@ -49,6 +51,12 @@ export class GapError extends HistoryError {
     this.after = after;
     this.reason = reason;
   }
+}
+
+/** An empty state for a replay. No session expires in it, so the tick time is arbitrary. */
+export function replayState(ttlNodes: Archive['ttlNodes']): RestoredState {
+  const types = { extendedTypes: ttlNodes !== 'off', emulate353: ttlNodes === '3.5.3' };
+  return new RestoredState({ tickMs: 2000, seed: randomInt(2 ** 31), crc32, ...types });
 }
 
 /** Reads a snapshot into `sink`. Undefined if it is damaged or has been purged. */

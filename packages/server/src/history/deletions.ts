@@ -61,6 +61,7 @@ class DeletionFinder {
   readonly #entries = new Map<string, Entry>();
   #weight = 0;
   #sweptAt = 0;
+  #deletedAt = -Infinity;
   hasDropped = false;
 
   constructor(search: Search) {
@@ -70,6 +71,9 @@ class DeletionFinder {
   get newestFirst(): Entry[] {
     return [...this.#entries.values()].filter(({ siblings }) => !siblings.isCovered).reverse();
   }
+
+  /** A setData matters only if it can end a recursive delete. */
+  readonly wantsSetData = (time: number): boolean => time - this.#deletedAt <= pauseMs;
 
   add({ txn, op, path, before, after }: Revision): void {
     const { exact = false, path: top } = this.#search;
@@ -96,7 +100,7 @@ class DeletionFinder {
     let run = this.#runs.get(key);
     if (run === undefined || time - run.time > pauseMs)
       this.#runs.set(key, (run = { began: time, time, byParent: new Map() }));
-    run.time = time;
+    run.time = this.#deletedAt = time;
     return run;
   }
 
@@ -131,7 +135,8 @@ export async function findDeletions(archive: Archive, search: Search): Promise<D
   let result: Deletions = { deletions: [], truncated: false, gaps: [] };
   for (const after of startsBackward(archive, { after: undefined, upTo })) {
     const finder = new DeletionFinder(search);
-    const gaps = await replay(archive, scope, { after, upTo }, { shows, changed: (one) => finder.add(one) });
+    const listener: Listener = { shows, wantsSetData: finder.wantsSetData, changed: (one) => finder.add(one) };
+    const gaps = await replay(archive, scope, { after, upTo }, listener);
     const found = finder.newestFirst.filter(({ txn }) => txn.zxid > since);
     const [deletions, isAll] = [found.slice(0, limit), (after ?? -1) <= since];
     const truncated = !isAll || found.length > limit || finder.hasDropped;

@@ -1,8 +1,8 @@
 // Reads a data directory of Corral or Apache as an archive. It changes no file and takes no lock.
 
-import { readdir, stat } from 'node:fs/promises';
+import { readFile, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LogScanner, logHeaderBytes, snapshotsIn } from '@corral/core';
+import { LogScanner, logFilesIn, logHeaderBytes, newestLogFile, snapshotsIn } from '@corral/core';
 import type { HistoryDirs, NamedFile } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
 import { DamagedLog, LogReader } from '../storage/log-reader.ts';
@@ -10,13 +10,16 @@ import { NodeFiles, errorCode } from '../storage/node-files.ts';
 import { openSnapshot } from '../storage/snapshot-files.ts';
 import type { Archive, StoredSnapshot } from './archive.ts';
 
+function unlessMissing(error: unknown): undefined {
+  if (errorCode(error) !== 'ENOENT') throw error;
+  return undefined;
+}
+
 export async function storedSnapshots(snapDir: string): Promise<StoredSnapshot[]> {
   const snapshots: StoredSnapshot[] = [];
   for (const { name, zxid } of snapshotsIn(await readdir(snapDir))) {
     const file = join(snapDir, name);
-    const found = await stat(file).catch((error: unknown) => {
-      if (errorCode(error) !== 'ENOENT') throw error;
-    });
+    const found = await stat(file).catch(unlessMissing);
     if (found !== undefined) snapshots.push({ zxid, time: Math.ceil(found.mtimeMs), read: () => snapshotBytes(file) });
   }
   return snapshots;
@@ -42,6 +45,8 @@ export async function* appliedLog(reader: LogReader, after: number, upTo: number
 /** Opens a directory without the help of its server. Like recovery, it ignores a torn last write. */
 export async function directoryArchive({ snapDir, logDir }: HistoryDirs, memoryMax: number): Promise<Archive> {
   const snapshots = await storedSnapshots(snapDir);
+  // Corral lists its logs in a file, which shows if the newest ones are lost.
+  const listed = (await readFile(join(snapDir, newestLogFile), 'utf8').catch(unlessMissing)) ?? '';
   const reader = new LogReader(logDir);
   const files = await reader.files();
   const endings = new Map<NamedFile, Ending>();
@@ -65,7 +70,7 @@ export async function directoryArchive({ snapDir, logDir }: HistoryDirs, memoryM
       if (damage !== undefined) throw new ProtocolError(damage);
     }
   }
-  const lastZxid = Math.max(logged, snapshots.at(-1)?.zxid ?? 0);
+  const lastZxid = Math.max(logged, snapshots.at(-1)?.zxid ?? 0, logFilesIn(listed.split(/[\s/]/)).at(-1)?.zxid ?? 0);
   return { snapshots, lastZxid, lastTime: Date.now(), ttlNodes: 'on', memoryMax, log };
 }
 

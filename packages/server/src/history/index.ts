@@ -2,7 +2,7 @@
 
 export { labelsInDirectory } from '../storage/label-files.ts';
 export type { ClientLabels } from '../storage/label-index.ts';
-export { HistoryError, observed } from './archive.ts';
+export { HistoryError, observed, replayState } from './archive.ts';
 export type { Archive } from './archive.ts';
 export { batchesOf, sizeOf } from './batches.ts';
 export type { Batch, Operation } from './batches.ts';
@@ -12,7 +12,6 @@ export { restoreGoal, undoGoal } from './goals.ts';
 export type { Goal } from './goals.ts';
 export { nodeAt, pathsFrom } from './nodes.ts';
 export type { NodeState, Revision, Tree, TxnInfo } from './nodes.ts';
-export { replayState } from './past-tree.ts';
 export { planOf, totalsOf } from './plan.ts';
 export type { LiveNodes, Plan, Skipped, Step } from './plan.ts';
 export { replay, treeAt, zxidAt, zxidSince } from './replay.ts';

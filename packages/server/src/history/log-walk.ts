@@ -1,19 +1,23 @@
 // Visits the records of an archive in zxid order, and verifies their checksums and that none is missing. A replay skips
 // most records, so nothing is allocated per record.
 
-import { logHeaderBytes, readTxnPayload, recordPrefixBytes, txnHeaderBytes } from '@corral/core';
-import type { TxnRecord } from '@corral/core';
-import { ProtocolError, adler32, counterOf, formatZxid } from '@corral/protocol';
+import { logHeaderBytes, readTxnPayload, recordPrefixBytes, treeDigestVersion, txnHeaderBytes } from '@corral/core';
+import type { SnapshotSink, TxnDigest, TxnRecord } from '@corral/core';
+import { ProtocolError, adler32, counterOf, epochOf, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { GapError, HistoryError, readSnapshot } from './archive.ts';
+import { GapError, HistoryError, readSnapshot, replayState } from './archive.ts';
 import type { Archive, StoredSnapshot } from './archive.ts';
 
 /** Offsets in a transaction header. */
 const [zxidAt, timeAt, typeAt] = [12, 20, 28];
 const missing = 'transactions are missing, because a log file was lost or the server received a snapshot instead';
+/** When Apache receives a snapshot, it keeps its old log, including proposals that the new leader dropped. */
+const maybeUncommitted = '. The last transactions before this gap may never have been committed';
 
 /** A zxid with counter 0 names the state at the start of an epoch, not a transaction. */
 export const isEpochStart = (zxid: number): boolean => counterOf(zxid as Zxid) === 0;
+
+const ignored: SnapshotSink = { session: () => undefined, acl: () => undefined, node: () => undefined };
 
 const longAt = (view: DataView, at: number): number => view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4);
 
@@ -110,7 +114,10 @@ export class LogWalk {
   async #enterEpoch(first: TxnRecord, mayStartFile: boolean): Promise<void> {
     const { zxid } = first.header;
     if (!isEpochStart(zxid - 1) || (await this.#missesEndOfEpoch(first, mayStartFile)))
-      throw new GapError(this.zxid, missing);
+      throw new GapError(
+        this.zxid,
+        epochOf(zxid) === epochOf(this.zxid as Zxid) ? missing : missing + maybeUncommitted,
+      );
     this.#expected = zxid;
     this.#skipTo(zxid - 1);
   }
@@ -121,21 +128,38 @@ export class LogWalk {
     const between = later.filter(({ zxid }) => zxid < header.zxid);
     if (between.some(({ zxid }) => !isEpochStart(zxid))) return true;
     if (between.length === 0 && !mayStartFile) return false;
-    const before = this.end === 0 ? undefined : this.decode().digest;
+    const before = await this.#digest();
     // Creating a session does not change the tree's digest.
     if (txn.kind === 'createSession' && digest !== undefined && digest.version === before?.version)
       return digest.value !== before.value;
     const witness = between.at(-1) ?? later.at(0);
-    return witness !== undefined && ((await hasChanges(witness, this.zxid, header.zxid)) ?? between.length > 0);
+    return witness !== undefined && ((await hasChanges(witness, this.zxid, header.zxid, before)) ?? between.length > 0);
   }
 
   /** When the log ends early, the walk can only continue from a snapshot of the same state in a later epoch. */
   async #nextEpochStart(after: number): Promise<number> {
     const next = this.#archive.snapshots.find(({ zxid }) => zxid > after);
-    if (next === undefined || !isEpochStart(next.zxid) || (await hasChanges(next, after, next.zxid)) !== false)
+    if (
+      next === undefined ||
+      !isEpochStart(next.zxid) ||
+      (await hasChanges(next, after, next.zxid, await this.#digest())) !== false
+    )
       throw new GapError(this.zxid, 'the next transactions are missing from the log, or damaged');
     this.#skipTo(next.zxid);
     return next.zxid;
+  }
+
+  /** The digest of the whole tree at the current zxid, if a record or a snapshot has it. */
+  async #digest(): Promise<TxnDigest | undefined> {
+    if (this.end > 0) return this.decode().digest;
+    const snapshot = this.#archive.snapshots.find(({ zxid }) => zxid === this.zxid);
+    const summary = snapshot && (await readSnapshot(snapshot, ignored));
+    if (this.zxid > 0) return summary?.digest?.zxid === this.zxid ? summary.digest : undefined;
+    // The snapshot of a new server has no digest.
+    const { tree } = replayState('off');
+    tree.addSystemNodes();
+    tree.digest.settle();
+    return summary?.nodes === tree.count ? { version: treeDigestVersion, value: tree.digest.value } : undefined;
   }
 
   #skipTo(epochStart: number): void {
@@ -149,14 +173,25 @@ export class LogWalk {
   }
 }
 
-/** True if the snapshot shows a transaction between two zxids. Undefined if it is unreadable. */
-async function hasChanges(snapshot: StoredSnapshot, after: number, before: number): Promise<boolean | undefined> {
+/** True if the snapshot shows a change between two zxids; `digest` is that of `after`. Undefined if it is unreadable. */
+async function hasChanges(
+  snapshot: StoredSnapshot,
+  after: number,
+  before: number,
+  digest: TxnDigest | undefined,
+): Promise<boolean | undefined> {
   const isBetween = (zxid: number): boolean => zxid > after && zxid < before && !isEpochStart(zxid);
   let found = false;
   const summary = await readSnapshot(snapshot, {
-    session: () => undefined,
-    acl: () => undefined,
+    ...ignored,
     node: ({ czxid, mzxid, pzxid }) => void (found ||= isBetween(czxid) || isBetween(mzxid) || isBetween(pzxid)),
   });
-  return summary && (found || isBetween(summary.digest?.zxid ?? 0));
+  const own = summary?.digest;
+  if (own === undefined || own.zxid === 0) return summary && found;
+  const isComparable =
+    own.zxid <= snapshot.zxid &&
+    isEpochStart(snapshot.zxid) &&
+    snapshot.zxid <= before &&
+    own.version === digest?.version;
+  return found || isBetween(own.zxid) || (isComparable && own.value !== digest.value);
 }

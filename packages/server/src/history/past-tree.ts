@@ -1,12 +1,10 @@
 // The nodes of one scope at a past zxid. The core's tree applies the transactions, as it does in recovery.
 
-import { randomInt } from 'node:crypto';
-import { crc32 } from 'node:zlib';
-import { RestoredState, accessPath, txnHeaderBytes, txnKinds } from '@corral/core';
-import type { AccessRules, TxnHeader } from '@corral/core';
+import { accessPath, txnHeaderBytes, txnKinds } from '@corral/core';
+import type { AccessRules, RestoredState, TxnHeader } from '@corral/core';
 import { byteText, opcodes, parentPath, systemPaths } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { GapError, HistoryError, readSnapshot } from './archive.ts';
+import { GapError, HistoryError, readSnapshot, replayState } from './archive.ts';
 import type { Archive, StoredSnapshot } from './archive.ts';
 import { LogWalk, isEpochStart } from './log-walk.ts';
 import { causeOf, nodeAt, writesOf } from './nodes.ts';
@@ -17,6 +15,8 @@ import type { Scope } from './scope.ts';
 export interface Listener {
   /** Called before a node changes. False leaves the change out. */
   readonly shows?: ((path: string, past: PastTree) => boolean) | undefined;
+  /** In a scope that omits data, a setData is replayed only if this accepts its time. */
+  readonly wantsSetData?: (time: number) => boolean;
   readonly changed: (revision: Revision, past: PastTree) => void;
 }
 
@@ -27,12 +27,6 @@ const nodeBytes = 150;
 const writeTypes = new Set(
   [...txnKinds].filter(([, kind]) => ['create', 'delete', 'setData', 'setAcl'].includes(kind)).map(([type]) => type),
 );
-
-/** An empty state for a replay. No session expires in it, so the tick time is arbitrary. */
-export function replayState(ttlNodes: Archive['ttlNodes']): RestoredState {
-  const types = { extendedTypes: ttlNodes !== 'off', emulate353: ttlNodes === '3.5.3' };
-  return new RestoredState({ tickMs: 2000, seed: randomInt(2 ** 31), crc32, ...types });
-}
 
 export class PastTree {
   readonly #archive: Archive;
@@ -52,7 +46,7 @@ export class PastTree {
     this.#state.tree.observers = [this.#state.access];
   }
 
-  /** Undefined if the snapshot is unreadable. */
+  /** Undefined if the snapshot is unreadable, or if a gap in the log hides where it ends. */
   static async load(archive: Archive, scope: Scope, snapshot: StoredSnapshot): Promise<PastTree | undefined> {
     const first = new PastTree(archive, scope);
     const outcome = await first.#load(snapshot);
@@ -60,9 +54,12 @@ export class PastTree {
     // ZooKeeper 3.5 does not record when a snapshot ended. A trial replay finds the transactions that it already has.
     const [newest, next] = [first.exactFrom, archive.snapshots.find(({ zxid }) => zxid > snapshot.zxid)];
     first.exactFrom = Infinity;
-    await first.advance(next?.zxid ?? archive.lastZxid).catch((error: unknown) => {
-      if (!(error instanceof GapError)) throw error;
-    });
+    try {
+      await first.advance(next?.zxid ?? archive.lastZxid);
+    } catch (error) {
+      if (error instanceof GapError) return undefined;
+      throw error;
+    }
     const second = new PastTree(archive, scope);
     if ((await second.#load(snapshot)) === undefined) return undefined;
     second.exactFrom = Math.max(newest, first.#lastMisfit);
@@ -80,7 +77,8 @@ export class PastTree {
   /** Replays the log up to a zxid. Throws HistoryError, after which the tree is unusable. */
   async advance(upTo: number, listener?: Listener): Promise<void> {
     await new LogWalk(this.#archive, this.#zxid, upTo).run((record) => {
-      if (this.#isAffectedBy(record)) this.#apply(record, record.zxid > this.exactFrom ? listener : undefined);
+      if (this.#isAffectedBy(record, listener))
+        this.#apply(record, record.zxid > this.exactFrom ? listener : undefined);
       return true;
     });
     this.#zxid = upTo;
@@ -112,11 +110,13 @@ export class PastTree {
     return end === 0 && snapshot.zxid > 0 ? 'end unknown' : 'loaded';
   }
 
-  #isAffectedBy(record: LogWalk): boolean {
+  #isAffectedBy(record: LogWalk, listener: Listener | undefined): boolean {
     const { type, view, start } = record;
     const body = start + txnHeaderBytes;
     if (type === opcodes.closeSession)
       return this.tree.ephemeralCount > 0 && this.tree.ephemeralsOf(view.getBigInt64(start)).size > 0;
+    if (type === opcodes.setData && this.#scope.omitsData === true && listener?.wantsSetData?.(record.time) !== true)
+      return leadsToRules(record.bytes, body + 4, body + 4 + view.getInt32(body));
     if (type !== opcodes.multi) return this.#isKept(record, type, body);
     // Each part of a multi is a type, a length and a body.
     for (let left = view.getInt32(body), at = body + 4; left > 0; left--, at += 8 + view.getInt32(at + 4))
@@ -171,7 +171,7 @@ export class PastTree {
     const node = tree.find(write.path);
     if (write.kind === 'create') return node < 0 && tree.find(parentPath(write.path)) >= 0;
     if (node < 0) return false;
-    if (write.kind === 'delete') return true;
+    if (write.kind === 'delete' || (write.kind === 'setData' && this.#scope.omitsData === true)) return true;
     const current = write.kind === 'setData' ? tree.version(node) : tree.aversion(node);
     // Versions wrap around, and skip -1 in some releases.
     return write.version === current + 1 || write.version <= 0;

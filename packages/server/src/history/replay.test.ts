@@ -10,13 +10,12 @@ import { JuteWriter, epochOf, openAcl, parentPath, zxidOf } from '@corral/protoc
 import type { SessionId, Zxid } from '@corral/protocol';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { HistoryError } from './archive.ts';
+import { HistoryError, replayState } from './archive.ts';
 import type { Archive } from './archive.ts';
 import { findDeletions } from './deletions.ts';
 import { directoryArchive } from './directory.ts';
 import { nodeAt, pathsFrom } from './nodes.ts';
 import type { NodeState } from './nodes.ts';
-import { replayState } from './past-tree.ts';
 import { replay, treeAt, zxidAt } from './replay.ts';
 import { isWithin, subtreeScope } from './scope.ts';
 
@@ -56,7 +55,7 @@ class Directory {
     const zxid = lag === 0 ? this.#zxid : (this.states.at(-1 - lag)?.zxid ?? this.#zxid);
     const source = snapshotOf(
       this.#state,
-      { digestEnabled: false, serializeLastZxid: lag === 0 },
+      { digestEnabled: lag === 0, serializeLastZxid: lag === 0 },
       'file',
       zxid as Zxid,
     );
@@ -162,6 +161,13 @@ describe('a replay', () => {
       await check(directory, archive);
     });
     await fc.assert(property, { numRuns: 25 });
+  });
+
+  it.each(['log.1', 'log.100000001', 'log.200000001'])('notices that %s, a whole epoch, is lost', async (name) => {
+    const directory = directoryOf([[[], 4], [[], 4]]); // prettier-ignore
+    writeFileSync(join(directory.dir, 'newestLog'), 'data/log.200000001\n');
+    const archive = await directory.open(() => rmSync(join(directory.dir, name)));
+    await expect(treeAt(archive, subtreeScope('/a', 0), archive.lastZxid)).rejects.toMatchObject({ kind: 'gap' });
   });
 
   it('refuses a zxid that an election skipped, and a subtree beyond its memory limit', async () => {

@@ -22,6 +22,7 @@ interface Range {
   readonly upTo: number;
 }
 
+const unusable = 'is damaged, has been purged, or lacks a part of its log';
 const iso = (time: number): string => new Date(time).toISOString();
 
 class BeforeHistory extends HistoryError {
@@ -91,7 +92,7 @@ export async function treeAt(archive: Archive, scope: Scope, zxid: number): Prom
       await past.advance(zxid);
       return past;
     }
-    const fault = past ? `already has changes up to ${formatZxid(past.exactFrom)}` : 'is damaged or has been purged';
+    const fault = past ? `already has changes up to ${formatZxid(past.exactFrom)}` : unusable;
     reason = `the oldest snapshot, ${formatZxid(snapshot.zxid)}, ${fault}`;
   }
   throw new GapError(zxid, reason);
@@ -117,7 +118,7 @@ export async function replay(archive: Archive, scope: Scope, range: Range, liste
     if (snapshot.zxid <= (open?.after ?? -1) || snapshot.zxid > upTo) continue;
     const past = await PastTree.load(archive, scope, snapshot);
     if (past === undefined) {
-      open ??= { after: snapshot.zxid, reason: 'the snapshot at that zxid is damaged or has been purged' };
+      open ??= { after: snapshot.zxid, reason: `the snapshot at that zxid ${unusable}` };
       continue;
     }
     if (open !== undefined) gaps.push({ ...open, upTo: Math.min(upTo, past.exactFrom) });

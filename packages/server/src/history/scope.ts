@@ -9,7 +9,7 @@ export interface Scope {
   readonly keeps: (bytes: Uint8Array, start: number, end: number) => boolean;
   /** True if a kept node is one of those asked for. */
   readonly includes: (path: string) => boolean;
-  /** Saves memory if only names and ACLs matter. */
+  /** Saves time and memory if only names and ACLs matter. */
   readonly omitsData?: boolean;
 }
 

@@ -12,7 +12,7 @@ import { isTime } from '../backup/objects.ts';
 import { checkHeader, failure, readPage, request } from '../backup/source.ts';
 import type { Source } from '../backup/source.ts';
 
-/** Uses the server that has applied the most, and among those the one whose history reaches back furthest. */
+/** Prefers a server that has the log after its oldest snapshot, and then the one that has applied the most. */
 export async function openServer(admin: string | undefined, globals: GlobalOptions, memoryMax: number) {
   const authorization = checkHeader(authorizationOf(globals, serversOf(globals.target)));
   const shared = { authorization, timeoutMs: globals.timeout, signal: new AbortController().signal };
@@ -20,14 +20,14 @@ export async function openServer(admin: string | undefined, globals: GlobalOptio
   const results = await Promise.allSettled(servers.map((server) => archiveOf(server, memoryMax)));
   const archives = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   if (results[0].status === 'rejected' && archives.length === 0) throw results[0].reason;
-  archives.sort((a, b) => b.lastZxid - a.lastZxid || a.snapshots[0].zxid - b.snapshots[0].zxid);
+  archives.sort((a, b) => Number(b.hasOldestLog) - Number(a.hasOldestLog) || b.lastZxid - a.lastZxid);
   const responsive = servers.filter((_, at) => results[at].status === 'fulfilled');
   return { archive: archives[0], labels: labelsOnServers(responsive) };
 }
 
-async function archiveOf(server: Source, memoryMax: number): Promise<Archive> {
+async function archiveOf(server: Source, memoryMax: number): Promise<Archive & { readonly hasOldestLog: boolean }> {
   const snapshots = await snapshotsOf(server);
-  const { source, lastZxid, time, ttlNodes } = await readPage(server);
+  const { source, lastZxid, time, ttlNodes, reach } = await readPage(server, snapshots[0].zxid as Zxid);
   async function* log(from: number): AsyncGenerator<Uint8Array> {
     for (let after: Zxid | undefined = from as Zxid; after !== undefined;) {
       const page = await readPage(server, after);
@@ -36,7 +36,15 @@ async function archiveOf(server: Source, memoryMax: number): Promise<Archive> {
       after = page.records.at(-1)?.zxid;
     }
   }
-  return { snapshots, lastZxid, lastTime: Math.max(time, Date.now()), ttlNodes, memoryMax, log };
+  return {
+    snapshots,
+    lastZxid,
+    lastTime: Math.max(time, Date.now()),
+    ttlNodes,
+    memoryMax,
+    log,
+    hasOldestLog: reach === 'follows',
+  };
 }
 
 async function snapshotsOf(server: Source): Promise<Archive['snapshots']> {

@@ -27,8 +27,9 @@ export const gapText = ({ after, upTo, reason }: Gap): string =>
 const gapJson = ({ after, upTo, reason }: Gap) => ({ after: formatZxid(after), upTo: formatZxid(upTo), reason });
 
 function failOnGaps(gaps: readonly Gap[]): void {
-  if (gaps.length > 0)
-    throw new ProblemsFound(`the history has ${counted(gaps.length, 'gap')}:\n${gaps.map(gapText).join('\n')}`);
+  if (gaps.length === 0) return;
+  const advice = `try another member or a backup, or --since ${formatZxid(gaps.at(-1)!.upTo)}`;
+  throw new ProblemsFound([`the history has ${counted(gaps.length, 'gap')}:`, ...gaps.map(gapText), advice].join('\n'));
 }
 
 /** Streams text and ndjson, because a history may be long, and collects the rows for the other formats. */
