@@ -8,6 +8,7 @@ const suites: Readonly<Record<string, readonly [summary: string, run: () => Prom
   console: ['the cost of open tabs, and the time to first paint', () => import('./suites/console.ts')],
   explorer: ['how fast the explorer steps and rewinds', () => import('./suites/explorer.ts')],
   kerberos: ['latency and memory during 10,000 Kerberos logins', () => import('./suites/kerberos.ts')],
+  history: ['reading history, beside a server start', () => import('./suites/history.ts')],
   recipes: ["locks and test ensembles beside kazoo's and Curator's", () => import('./suites/recipes/main.ts')],
   sessions: ['listing 100,000 sessions over HTTP', () => import('./suites/sessions.ts')],
   sizing: ['memory and disk for nodes, sessions and watches', () => import('./suites/sizing.ts')],
