@@ -196,7 +196,8 @@ module.exports = {
       },
       to: {
         path: '^(packages|bench|tools)/',
-        pathNot: '^packages/[^/]+/src/(index|core|node|kerberos|opentelemetry|security/authority)\\.ts$',
+        pathNot:
+          '^packages/[^/]+/src/(index|core|node|kerberos|opentelemetry|security/authority|history/index|history/moment)\\.ts$',
       },
     },
     {
