@@ -125,6 +125,7 @@ function linesOf(files: readonly string[]): string[][] {
     `history / -r --admin ${admin}`,
     `restore / --at 0x0 --dry-run --admin ${admin}`,
     `undo 0x2 --dry-run --admin ${admin}`,
+    `changes / --since oldest --no-follow --admin ${admin}`,
     `purge ${directory} -n`,
     `import-zk ${directory} ${join(directory, 'new')}`,
     'ls /h', 'ls -R /h', 'get /h', 'tree / --stat', 'find /', 'grep PWNED /', 'grep -l PWNED /', 'du /', 'count /h',
