@@ -1,6 +1,5 @@
 // Editing, creating and deleting nodes.
 
-import type { Node } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
 import { useRef, useState } from 'preact/hooks';
 import { api, tagOf } from '../api/client.ts';
@@ -12,15 +11,10 @@ import { t } from '../strings/tree.ts';
 import { Dialog, FormDialog } from '../ui/dialog.tsx';
 import { Field, Notice } from '../ui/layout.tsx';
 import { useLoad, useUnmountSignal } from '../ui/load.ts';
+import type { NodeDialogProps } from './editor.tsx';
 import { visible } from '../ui/safe.tsx';
 import { Loaded, Loading, NotLoaded } from '../ui/states.tsx';
 import { parseAclLines } from './acl.tsx';
-
-/** A dialog about a node, as the node was when the dialog opened. */
-export interface NodeDialogProps {
-  readonly node: Node;
-  readonly onClose: () => void;
-}
 
 /** Loads the editor's code, then opens it. */
 export function EditDialog(props: NodeDialogProps) {

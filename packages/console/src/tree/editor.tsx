@@ -14,13 +14,18 @@ import { Problem } from '../ui/states.tsx';
 import { CodeEditor } from './code-editor.tsx';
 import { Conflict } from './conflict.tsx';
 import { DataDiff } from './data-diff.tsx';
-import type { NodeDialogProps } from './dialogs.tsx';
 import { hasMarkers, merged } from './diff.ts';
 import type { Chunk } from './diff.ts';
 import { bodyOf, draftOf, formOf, isBase64 } from './draft.ts';
 import type { Form } from './draft.ts';
 import { formatJson, guessFormat, isJson } from './formats.ts';
 import { jsonErrorIn } from './json-error.ts';
+
+/** A dialog about a node, as the node was when the dialog opened. */
+export interface NodeDialogProps {
+  readonly node: Node;
+  readonly onClose: () => void;
+}
 
 /** Writes the data if the node is unchanged since `base`. On a conflict, resolves to the current node instead. */
 async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promise<Node | undefined> {
