@@ -16,6 +16,7 @@ vi.mock('./proc.ts', () => ({
   cpuSeconds: () => 0,
   compilerSeconds: () => 0,
   mainThreadSeconds: () => 0,
+  threadSeconds: () => new Map(),
   machineTime: () => ({ busy: 0, steal: 0 }),
 }));
 

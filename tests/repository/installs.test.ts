@@ -8,7 +8,10 @@ import { commands } from '../../packages/cli/src/commands/index.ts';
 import { root } from '../harness/places.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const { scripts, devDependencies } = JSON.parse(read('package.json')) as Record<string, Record<string, string>>;
+const { scripts, devDependencies, optionalDependencies } = JSON.parse(read('package.json')) as Record<
+  string,
+  Record<string, string>
+>;
 const { published } = (await import(new URL('../../tools/release/packages.mjs', import.meta.url).href)) as {
   published: readonly { name: string; sharesClient?: boolean }[];
 };
@@ -39,7 +42,9 @@ function commandsOf(page: string): string[][] {
 function problemOfInstall(words: readonly string[]): string | undefined {
   // The git URL of this repository, or the tarball that `$(npm pack URL)` makes of it.
   if (['URL', '--global URL', '--global "./$'].includes(words.join(' '))) return undefined;
-  const names = words.filter((word) => !word.startsWith('-') && !Object.hasOwn(devDependencies, word));
+  const names = words.filter(
+    (word) => !word.startsWith('-') && !Object.hasOwn({ ...devDependencies, ...optionalDependencies }, word),
+  );
   const rows = names.map((word) => published.find(({ name }) => word.endsWith(`dist/npm/corral-${name}-*.tgz`)));
   if (rows.includes(undefined)) return 'install a tarball of dist/npm, not a name';
   if (rows.some((row) => row?.sharesClient) && !rows.some((row) => row?.name === 'client'))

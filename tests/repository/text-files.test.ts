@@ -17,6 +17,7 @@ const exceptions: Record<string, readonly string[]> = {
   'server/src/http/api/web/ui.ts': ['files of the console'],
   'server/src/config/load.ts': ['decoded on the next line'],
   'server/src/security/watched-files.ts': ['key stores may be binary; text is decoded below'],
+  'server/src/history/directory.ts': ['our own file'],
   'server/src/storage/label-files.ts': ['our own files'],
   'server/src/storage/last-restore.ts': ['our own file'],
 };

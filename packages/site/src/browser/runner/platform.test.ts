@@ -22,7 +22,7 @@ it.each([
 
 it('refuses what a page cannot do, and says where it works', async () => {
   await expect(startServerOn(pagePlatform, { config: { tickTime: 5 } })).rejects.toThrow(
-    /change tickTime: run this on Node/,
+    /change the settings tickTime: run this on Node/,
   );
   await expect(startServerOn(pagePlatform, { tcp: true })).rejects.toThrow(/no TCP ports/);
   await expect(startServerOn(pagePlatform, { storage: 'tmp' })).rejects.toThrow(/need files or sockets/);
