@@ -38,7 +38,7 @@ export interface Route {
   readonly conditional?: true;
   /** The schema of a JSON answer, or the media type of a stream. */
   readonly response: z.ZodType | 'text/event-stream' | 'application/octet-stream';
-  /** A second media type of a stream, which the handler may choose. */
+  /** An alternative media type that the handler of a streaming route may respond with. */
   readonly otherResponse?: 'application/x-ndjson';
   /** The HTTP status of a successful response. Default 200. */
   readonly status?: 201;

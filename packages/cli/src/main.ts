@@ -54,7 +54,7 @@ async function serve(): Promise<number> {
 
 async function main(): Promise<number> {
   if (isServer) return serve();
-  // The single executable has no separate file for this child process.
+  // Run as the Kerberos child process: the single executable has no separate script for it.
   if (argv[0] === '--kerberos-helper' && process.send !== undefined) {
     await import('@corral/kerberos/helper');
     return exitCodes.ok;

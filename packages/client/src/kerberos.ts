@@ -38,7 +38,7 @@ const name: OptionCheck = {
 };
 const checks = { principal: name, keytab: name, ticketCache: name, servicePrincipal: name, configFile: name };
 
-/** All clients with the same krb5.conf share one process. */
+/** The child processes that call the Kerberos library, one per krb5.conf, shared by all clients. */
 const helpers = new Map<string | undefined, KerberosHelper>();
 
 /** SASL mechanism GSSAPI, for the client option `sasl`. It needs Linux, MIT's Kerberos library and the package koffi. */

@@ -14,7 +14,7 @@ interface HelperOptions {
   readonly stateDir?: string | undefined;
 }
 
-/** The call has no result, so it says nothing about the credentials. */
+/** The Kerberos child process ended before it answered a call, so the credentials may still be valid. */
 export class HelperExited extends Error {}
 
 const restartBackoffMs = 1000;
@@ -27,12 +27,14 @@ export class KerberosHelper {
   #lastId = 0;
   #exits = 0;
 
-  /** The process starts with the first call. It never keeps its parent alive unless `call` is pending. */
+  /**
+   * The Kerberos child process starts with the first call. It never keeps its parent alive unless `call` is pending.
+   */
   constructor(options: HelperOptions = {}) {
     this.#options = options;
   }
 
-  /** How often the process has ended. Unfinished exchanges end with it. */
+  /** How often the Kerberos child process has ended. Each exit aborts the logins in progress. */
   get exits(): number {
     return this.#exits;
   }
@@ -48,7 +50,7 @@ export class KerberosHelper {
     });
   }
 
-  /** Ends the process for good. Pending calls reject. */
+  /** Ends the Kerberos child process for good. Pending calls reject. */
   close(): void {
     this.#end('was stopped', Infinity);
   }
@@ -90,7 +92,7 @@ export class KerberosHelper {
     const error = new HelperExited(`the Kerberos helper process ${how}`);
     this.#exit = { error, restartAt: performance.now() + backoffMs };
     this.#exits++;
-    // Without a pid, the signal would go to our own process group.
+    // A child that failed to spawn has no pid, and killing it would signal our own process group.
     if (this.#child?.pid !== undefined) this.#child.kill('SIGKILL');
     this.#child = undefined;
     for (const call of this.#pending.values()) call.reject(error);

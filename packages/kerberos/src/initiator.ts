@@ -1,4 +1,4 @@
-// The client's side of one exchange, for a client or a connecting member.
+// The initiating side of one Kerberos login, for a client or a connecting member.
 
 import { resolve } from 'node:path';
 import type { KerberosHelper } from './helper-process.ts';
@@ -37,7 +37,7 @@ export class Initiator {
 
   /** Discards the ticket that the server has refused, because it may predate a change of the server's key. */
   refused(): { readonly message: string; readonly mayRetry: boolean } {
-    // If the helper has exited, its tickets are gone too.
+    // Ignore a failure: if the Kerberos child process has exited, its tickets are gone too.
     this.#helper.call('forgetTickets', this.#credentials, this.#service).catch(() => undefined);
     const message =
       `the server refused the Kerberos ticket for ${this.#service.name}. Its log has the reason, ` +

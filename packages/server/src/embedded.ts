@@ -43,7 +43,8 @@ export function coreOptions(
     throw new ConfigError([
       'settings of TLS, of SASL between members and of the audit log need a server with sockets and files',
     ]);
-  if (loadClientKey(config) !== undefined) throw new ConfigError(['Kerberos needs a server with sockets and files']);
+  if (loadClientKey(config) !== undefined)
+    throw new ConfigError(['the JAAS file configures Kerberos, which an in-memory server does not support']);
   const users = loadClientUsers(config);
   const acceptSasl = clientAcceptor(config, () => users);
   return {

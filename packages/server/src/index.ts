@@ -32,7 +32,7 @@ export { isUnused, planImport, runImport } from './data-tools/import.ts';
 export { Purger, dataDirInUse } from './aliases.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './data-tools/inspect.ts';
 export type { LogFacts, SnapshotFacts } from './data-tools/inspect.ts';
-/** The labels that name the client of each transaction. */
+/** Client labels: the name, address and identities of the client behind each transaction. */
 export { labelsInDirectory } from './storage/label-files.ts';
 export { labelBlockOf, parseLabels } from './storage/label-format.ts';
 export { LabelIndex } from './storage/label-index.ts';

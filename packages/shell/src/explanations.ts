@@ -117,7 +117,7 @@ export function adviceOn(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('op' in error) || !('code' in error) || typeof error.code !== 'string') {
     return undefined;
   }
-  // A failed Kerberos login has its own advice.
+  // Add no advice to a failed Kerberos login: its error message already has some.
   if (error.name === 'ConnectError' && error.message.includes('Kerberos')) return undefined;
   // A timeout while connecting needs the advice for an unreachable server, not a longer timeout.
   const code = error.name === 'ConnectError' && error.code === 'OperationTimeout' ? 'ConnectFailed' : error.code;

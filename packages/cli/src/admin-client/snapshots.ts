@@ -52,7 +52,8 @@ export async function saveSnapshot(
   { replace, progress }: { replace: boolean; progress: Progress },
 ): Promise<Saved> {
   const isDir = await isExistingDir(target);
-  if (!isDir && target.endsWith('/')) throw new UsageError(`there is no directory ${target}: create it first`);
+  if (!isDir && target.endsWith('/'))
+    throw new UsageError(`cannot save the snapshot: there is no directory ${target}: create it first`);
   const directory = isDir ? target : dirname(target);
   await stat(directory);
   // Check for an existing target file now, to avoid failing after a long download.
@@ -89,7 +90,7 @@ const keepAs = (file: string, partial: string): Promise<void> =>
 
 const requireAbsent = (file: string): Promise<void> =>
   lstat(file).then(
-    () => refuseToReplace(file)(Object.assign(new Error('file exists'), { code: 'EEXIST' })),
+    () => refuseToReplace(file)(Object.assign(new Error(`the snapshot file ${file} exists`), { code: 'EEXIST' })),
     () => undefined,
   );
 

@@ -46,7 +46,7 @@ export async function resolveTarget(flags: TargetFlags, context: Context, fallba
   const fromEnv = given(context, 'CORRAL_AUTH');
   const identities = [...flags.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
   const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];
-  // A connection has one SASL login, so the first one counts.
+  // A connection can have only one SASL login, so use the first `sasl` or `kerberos` credential.
   const logins = auth.filter(({ scheme }) => scheme === 'sasl' || scheme === 'kerberos');
   const login = logins.at(0);
   return {

@@ -79,7 +79,7 @@ function parseExactly(text: string): unknown {
 const sourceOf = (value: unknown): string =>
   JSON.stringify(value).replace(tokens, (token, colon?: string) => (colon ? token : (JSON.parse(token) as string)));
 
-/** Undefined unless both texts are JSON objects or arrays. */
+/** Lists the fields that differ. Undefined unless both texts are JSON objects or arrays. */
 function jsonDifferences(before: string, after: string): string[] | undefined {
   if (![before, after].every((text) => /^\s*[[{]/.test(text))) return undefined;
   try {

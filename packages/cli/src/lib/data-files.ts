@@ -7,7 +7,7 @@ import { UsageError } from './exit-codes.ts';
 /** Throws UsageError for a missing directory, so that a typo is not mistaken for empty data. */
 export function existing(directories: DataDirectories): DataDirectories {
   for (const dir of [directories.dataDir, directories.dataLogDir]) {
-    if (dir !== undefined && !existsSync(dir)) throw new UsageError(`${dir} does not exist`);
+    if (dir !== undefined && !existsSync(dir)) throw new UsageError(`the data directory ${dir} does not exist`);
   }
   return directories;
 }

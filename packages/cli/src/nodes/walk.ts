@@ -3,7 +3,7 @@
 import type { CallOptions, Children, Data, Stat } from '@corral/client';
 import { hasCode } from '../lib/exit-codes.ts';
 
-/** The reads that a client and a past tree both offer. */
+/** The read operations shared by a live client and a past tree that was replayed from the log. */
 export interface NodeReader {
   get(path: string, call: CallOptions): Promise<Data>;
   children(path: string, call: CallOptions): Promise<Children>;

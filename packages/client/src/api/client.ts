@@ -276,7 +276,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads every child, by name: in one request with `keeper.extensions=true`, else in one each, with its own `timeout`.
+   * Reads the data of all children, keyed by name. It takes one request with `keeper.extensions=true`, and otherwise
+   * one per child, each with its own `timeout`.
    * @throws NoNodeError when the node does not exist
    */
   async childrenWithData(path: string, options: ReadOptions = {}): Promise<Map<string, Data>> {

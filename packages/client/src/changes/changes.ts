@@ -30,7 +30,7 @@ export interface ChangesOptions {
   readonly signal?: AbortSignal | undefined;
   /** Replaces the global `fetch`, for example to trust a private certificate authority. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
-  /** Called before each new round of attempts, with the failure of every server. */
+  /** Called after all servers have failed, before they are tried again. `error` lists each server's failure. */
   readonly onRetry?: ((error: ChangeStreamError) => void) | undefined;
 }
 
@@ -48,7 +48,7 @@ const known = {
 };
 
 const retryMs = 250;
-/** If some servers lack the position, the time to wait for the unreachable ones, which may have a longer log. */
+/** If some servers' logs lack the resume position, how long to wait for unreachable servers, which may have it. */
 const othersMs = 10_000;
 
 /**
@@ -69,7 +69,8 @@ export function changes(
     throw new TypeError('changes needs the URLs of AdminServers without credentials, such as http://localhost:8080');
   const problem = typeof path === 'string' ? pathProblem(path) : 'it must be a string';
   if (problem !== undefined) throw new TypeError(`the path of changes is invalid: ${problem}`);
-  if (/[\0\r\n]/.test(options.authorization ?? '')) throw new TypeError('authorization must be a single line');
+  if (/[\0\r\n]/.test(options.authorization ?? ''))
+    throw new TypeError('changes: the option authorization must be a single line');
   const { after = 'now', follow = true } = options;
   const start =
     after instanceof Date ? after.toISOString() : typeof after === 'bigint' ? `0x${after.toString(16)}` : after;
@@ -112,7 +113,7 @@ async function* resuming(
     const message = failures.map((error, at) => `${urls[at]}: ${reasonOf(error)}`).join('\n');
     const error = new ChangeStreamError(gaps.at(0)?.code ?? 'ConnectFailed', message);
     const limitMs = Math.min(options.timeout ?? (hasAnswered ? Infinity : 0), gaps.length > 0 ? othersMs : Infinity);
-    // After a round that made progress, a server that lacked the old position may have the new one.
+    // Give up if every server's log lacks the resume position, but try them all once more if the stream has advanced.
     const isFinal = gaps.length === urls.length && failingSince !== undefined;
     failingSince ??= systemClock.now();
     if (isFinal || systemClock.now() - failingSince >= limitMs) throw error;

@@ -77,7 +77,7 @@ export function parseEvent(line: string): ChangeEvent {
   const { type, position } = event;
   if (type === 'compacted') throw new ChangeStreamError('Compacted', event.detail);
   if (type === 'reset' && position === undefined) throw new ChangeStreamError('OtherHistory', event.detail);
-  if (typeof position !== 'string') throw new Error('the server sent an event without a position');
+  if (typeof position !== 'string') throw new Error('the server sent a change stream event without a position');
   const zxid = BigInt(event.zxid);
   if (type === 'txn') return { type, position, zxid, time: new Date(event.time), changes: event.changes.map(changeOf) };
   return { ...event, zxid } as unknown as ChangeEvent;

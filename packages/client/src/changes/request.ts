@@ -6,7 +6,7 @@ import { onAbort } from '../lib/abort.ts';
 import { ChangeStreamError, parseEvent } from './events.ts';
 import type { ChangeEvent } from './events.ts';
 
-/** A server sends a progress event every five seconds. */
+/** A change stream that is silent this long is dead: servers send a progress event every five seconds. */
 const silenceMsMax = 15_000;
 const lineLengthMax = 256 << 20;
 
@@ -25,7 +25,11 @@ export async function* requestEvents(url: string, options: RequestOptions): Asyn
   const ended = new AbortController();
   const forget = onAbort(signal, () => ended.abort(signal?.reason));
   const inTime = <T>(step: Promise<T>): Promise<T> =>
-    step.finally(systemClock.after(silenceMsMax, () => ended.abort(new Error(`no data for ${silenceMsMax / 1000} s`))));
+    step.finally(
+      systemClock.after(silenceMsMax, () =>
+        ended.abort(new Error(`the change stream sent no data for ${silenceMsMax / 1000} s`)),
+      ),
+    );
   try {
     // A header is a string of bytes, and the server reads a password as UTF-8.
     const headers =
@@ -43,7 +47,7 @@ export async function* requestEvents(url: string, options: RequestOptions): Asyn
       rest = lines.pop()!;
       for (const line of lines) if (line.trim() !== '') yield parseEvent(line);
     }
-    throw new Error(`an event is longer than ${lineLengthMax} characters`);
+    throw new Error(`a change stream event is longer than ${lineLengthMax} characters`);
   } finally {
     forget();
     ended.abort();

@@ -27,7 +27,7 @@ function ignoreRefusal(error: unknown): undefined {
   return undefined;
 }
 
-/** The feature flags of each client's current server. They are read on first use. */
+/** The ClickHouse Keeper feature flags of each client's current server. They are read on first use. */
 const knownFlags = new WeakMap<Connection, Uint8Array>();
 
 async function offers(view: View, feature: keeper.Feature, path: string, options: CallOptions): Promise<boolean> {
@@ -43,10 +43,10 @@ async function offers(view: View, feature: keeper.Feature, path: string, options
   return keeper.hasFeature(flags, feature);
 }
 
-/** `path` names the caller's node in errors. */
+/** Reads the server's /keeper/feature_flags. `path`, the node of the user's operation, only appears in errors. */
 async function readFlags({ connection }: View, path: string, options: CallOptions): Promise<Uint8Array> {
   const request = { path: keeper.paths.featureFlags, watch: false };
-  // A node with a czxid was created by a client, for example in a copy of Keeper's tree, and promises nothing.
+  // Ignore a feature_flags node that has a czxid: a client created it, for example by copying Keeper's tree.
   const call = makeCall('getData', {
     request,
     path,

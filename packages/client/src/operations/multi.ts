@@ -132,7 +132,7 @@ const multiCall = <Results>(parts: readonly Part[]): CallSpec<Results> => ({
 export function removeRecursiveCall(root: Root, path: string, limit: number): CallSpec<unknown[]> {
   const request = { path: root.full(path), version: -1, limit };
   const parts = (['check', 'removeRecursive'] as const).map((op) => part(op, path, request, () => undefined));
-  // Its own name keeps a refusal from marking all multis as unsupported.
+  // Use a separate `op`, so that a server's refusal does not mark every multi as unsupported.
   return { ...multiCall(parts), op: 'removeRecursive', path };
 }
 

@@ -16,7 +16,7 @@ export interface SaslExchange {
    * the server failed to authenticate itself.
    */
   step(challenge: Uint8Array): Uint8Array | null | Promise<Uint8Array | null>;
-  /** True once `step` has returned the last token, in a mechanism whose server confirms that one without a token. */
+  /** True once `step` has returned the client's last token, if the server confirms it with an empty reply. */
   readonly isComplete?: boolean;
   /** Called when the server refuses the login. With `mayRetry`, the client reconnects instead of closing. */
   refused?(): { readonly message: string; readonly mayRetry: boolean };

@@ -26,7 +26,7 @@ export class Dispatcher {
   #probeDelay = 0;
   /** Id of the connection that the server is about to close after rejecting an unknown opcode. */
   #closingLink: number | null = null;
-  /** True if the next connection must not begin with the client's name. */
+  /** True if the next connection must skip the initial request that tells the server this client's name. */
   #omitsName = false;
 
   constructor(selection: ServerSelection, calls: CallTable, liveness: Liveness, effects: EffectQueue) {
@@ -89,7 +89,7 @@ export class Dispatcher {
     }
   }
 
-  /** A server reports missing authentication only to the first request. That was the name, so pass the error on. */
+  /** Only the first request, which sent the client's name, gets "authentication required". Pass it to the calls. */
   #authenticationRequired(link: number, err: number): void {
     this.#omitsName = true;
     this.#calls.rejectInFlight(err);

@@ -1,5 +1,5 @@
-// Live updates. A tab has one event stream for all its topics, and none while it is hidden or has no topic. Without a
-// stream it falls back to polling.
+// Live updates. A tab has one server-sent event stream for all its topics (kinds of event, such as `tree`), and none
+// while it is hidden or has no subscription. Without a stream it falls back to polling.
 
 import type { EventData, TopicName } from '@corral/api';
 import { effect, signal } from '@preact/signals';
@@ -10,13 +10,13 @@ import { checkServer } from './login.ts';
 /** Web Lock names that limit all tabs to three streams, leaving half of a browser's six connections for requests. */
 const slots = ['corral.stream.1', 'corral.stream.2', 'corral.stream.3'];
 const refreshMs = 3000;
-/** Debounces topic changes, each of which needs a new stream. */
+/** Delay before the event stream is reopened for changed subscriptions, so that several changes reopen it once. */
 const settleMs = 100;
 
 /** The reason why this tab is polling; undefined while it has a stream or needs none. */
 export const streamTrouble = signal<'unsupported' | 'crowded' | 'interrupted' | undefined>(undefined);
 
-/** A component's interest in a topic. */
+/** A component's subscription to one topic: a kind of server event, such as `tree`. */
 export interface Listener<N extends TopicName> {
   /** The znode paths to subscribe to, for topics that take a path, such as `tree`. */
   readonly paths?: readonly string[] | undefined;
@@ -33,7 +33,7 @@ interface Subscription {
 const subscriptions = signal<readonly Subscription[]>([]);
 const isVisible = signal(true);
 
-/** Listens to a topic for as long as the component is shown. A tab may have 100 topics and paths in all. */
+/** Subscribes to one kind of server event while the component is shown. A tab may have 100 subscriptions in all. */
 export function useEvents<N extends TopicName>(name: N, given: Listener<N>): void {
   const listener = useRef(given);
   listener.current = given;
@@ -44,12 +44,12 @@ export function useEvents<N extends TopicName>(name: N, given: Listener<N>): voi
   }, [name, given.paths?.join('\n')]);
 }
 
-/** Calls `reload` whenever the topic has an event: `useLive('tree', node.reload, [path])`. */
+/** Calls `reload` on each server event of the kind `name`: `useLive('tree', node.reload, [path])`. */
 export function useLive(name: TopicName, reload: () => void, paths?: readonly string[]): void {
   useEvents(name, { paths, onEvent: () => reload(), onReset: reload });
 }
 
-/** Polls while the tab is visible, for data that has no topic. */
+/** Polls while the tab is visible, for data whose changes the server does not push as events. */
 export function useRefresh(reload: () => void, everyMs = refreshMs): void {
   const latest = useRef(reload);
   latest.current = reload;
@@ -73,7 +73,7 @@ function deliver({ type, data: json }: MessageEvent<string>): void {
 const topicsOf = ({ name, listener }: Subscription): string[] =>
   listener.current.paths?.map((path) => `${name}:${path.replace(/[%,]/g, encodeURIComponent)}`) ?? [name];
 
-/** Resolves when the stream breaks, or when `stop` aborts. */
+/** Receives server events of the kinds in `topics`. Resolves when the stream breaks, or when `stop` aborts. */
 function stream(topics: readonly string[], stop: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (stop.aborted) return resolve();
@@ -94,7 +94,7 @@ function stream(topics: readonly string[], stop: AbortSignal): Promise<void> {
   });
 }
 
-/** Runs `work` while holding a stream slot. Returns false if none is free. Without Web Locks, slots are not limited. */
+/** Runs `work` under one of the Web Locks that limit event streams, if supported. False if all are taken. */
 async function inSlot(work: () => Promise<void>): Promise<boolean> {
   if (!('locks' in navigator)) return work().then(() => true);
   for (const slot of slots)

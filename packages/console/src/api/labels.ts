@@ -1,4 +1,4 @@
-// The client labels of live sessions, for views that have only a session id. One render leads to one request.
+// Looks up the client's name, address and identities (its "label") by session id. A render's lookups are batched.
 
 import type { ClientLabel } from '@corral/protocol';
 import { signal } from '@preact/signals';
@@ -13,7 +13,7 @@ interface Entry {
 
 const cachedMax = 5000;
 const batchMax = 200;
-/** A label changes when its client reconnects or adds an identity. */
+/** How long a client's address and identities are cached. They change when it reconnects or authenticates. */
 const freshMs = 10_000;
 
 const cache = new Map<string, Entry>();
@@ -29,11 +29,11 @@ async function fetchBatch(entries: readonly Entry[]): Promise<void> {
 }
 
 function fetchWanted(): void {
-  // After a failure, the view keeps showing the session id.
+  // Ignore a failed lookup of client names: the view keeps showing the session ids.
   while (wanted.length > 0) fetchBatch(wanted.splice(0, batchMax)).catch(() => undefined);
 }
 
-/** Null until the label has arrived, which renders the calling component again. */
+/** The name, address and identities of a session's client. Null until loaded; the component then re-renders. */
 export function labelOf(id: string): ClientLabel | null {
   if (!can('inspect')) return null;
   const entry = cache.get(id) ?? { id, label: signal(null), askedAt: 0 };

@@ -32,7 +32,7 @@ export function Reconfiguration({ ensemble, onChanged }: Props) {
     async (signal) => (isEmpty ? null : await api('POST /reconfig/preview', { body: change }, signal)),
     [joining, leaving, ensemble.version],
   );
-  /** The dialog keeps its own copy, in case the URL changes. The version check rejects a concurrent reconfiguration. */
+  /** The dialog keeps a copy of the change, as the URL may change. The version check rejects a concurrent reconfig. */
   const [asked, setAsked] = useState<Question | undefined>(undefined);
   const apply = async (question: Question) => {
     await api('POST /reconfig', { body: { ...question.change, version: question.preview.version } });

@@ -11,7 +11,7 @@ const gapMs = 40;
 export interface Arrow {
   readonly packet: PacketView;
   readonly y: number;
-  /** The y of delivery or loss; undefined if the packet arrives immediately or is still in flight. */
+  /** The y coordinate where the packet is delivered or lost; undefined if it arrives at once or is in flight. */
   endY: number | undefined;
   /** A broadcast has one row, and only its first arrow is labeled. */
   readonly hasLabel: boolean;
@@ -24,7 +24,7 @@ export interface LaneLayout {
   readonly rows: readonly { readonly y: number; readonly instant: Instant; readonly hasTime: boolean }[];
   readonly gaps: readonly { readonly y: number; readonly ms: number }[];
   readonly actions: readonly { readonly y: number; readonly text: string }[];
-  /** A server's log has become durable up to a zxid. */
+  /** Markers for the moments at which a server's log became durable up to a zxid. */
   readonly flushes: readonly { readonly y: number; readonly server: number; readonly zxid: string }[];
 }
 

@@ -72,7 +72,7 @@ const others: readonly Rule[] = [
   ['rogue (.) .+', '$1 receives a forged packet', '$1 收到伪造的数据包'],
 ];
 
-/** Separates server names: `A, B` for `AB`. DIFF is the only packet that is spelled with the letters of servers. */
+/** Turns a list of one-letter server names such as `AB` into `A, B`. `DIFF` looks like one, but is a packet name. */
 function listed(word: string): string {
   if (!/^[A-I ]+$/.test(word) || word === 'DIFF') return word;
   return word.match(/[A-I]/g)!.join(say([', ', '、']));

@@ -39,7 +39,7 @@ function layOut(servers: readonly LabServer[], clients: readonly LabClient[], ha
     const side = x < width / 2 - 1 ? -1 : 1;
     // The server at the top has captions on both sides below it, so its clients sit higher and further out.
     const [reach, lift] = Math.abs(x - width / 2) < 1 && y < height / 2 ? [122, count > 3 ? 24 : 0] : [76, 0];
-    // A server at the side shows its promise where its first client would be.
+    // Move the clients of the lower servers up, to make room for the tag with the promised Paxos ballot.
     const offsets = hasBallots && y > height / 2 ? [-40, -80] : [0, 40, -40, 80];
     places.set(name, { x: x + side * reach, y: y - lift + offsets[seat % offsets.length] });
   }

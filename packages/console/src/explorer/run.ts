@@ -42,7 +42,7 @@ export class Run {
   /** The packet that the user has chosen; without one, the inspector follows the newest. */
   readonly inspected = signal<number | undefined>(undefined);
   readonly #simulator: Simulator;
-  /** Incremented by each change of pace, which ends the previous playback loop. */
+  /** Incremented on each play or pause, so that the previous playback loop stops. */
   #turn = 0;
   #wantedMoment: number | undefined;
 

@@ -11,10 +11,10 @@ import { reloadFailed, useLoad } from '../ui/load.ts';
 
 export type Health = RouteOutput<'GET /health'>;
 
-/** The latest response; undefined before the first, and after a failure. */
+/** The ensemble's health as last polled; undefined before the first response, and after a failed request. */
 export const health = signal<Health | undefined>(undefined);
 
-/** Without a timeout, a stalled server would keep its last state on the screen. */
+/** Timeout of the health request. Without it, a stalled server's last state would stay on the screen. */
 const timeoutMs = 15_000;
 const tones = { healthy: 'good', degraded: 'warn', down: 'bad', unreachable: 'bad' } as const;
 

@@ -56,7 +56,7 @@ export function Palette() {
   const [{ typed, at }, setState] = useState({ typed: '', at: 0 });
   const nodes = useLoad((signal) => nodesFor(typed.trim(), signal), [typed]).value ?? [];
   const fixed = choicesFor(typed.trim());
-  // Nodes come last, so that a late response does not change what Enter opens.
+  // List matching znodes last, so that a late search response does not change which entry Enter opens.
   const choices = [...fixed, ...nodes.map((path): Choice => ['tree', path, link('tree', { path })])];
   const completion = nodes.at(Math.max(0, at - fixed.length));
   const close = () => (isPaletteOpen.value = false);

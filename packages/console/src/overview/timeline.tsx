@@ -17,7 +17,7 @@ const tones: Partial<Record<Kind, Tone>> = {
   leaderFound: 'accent',
 };
 
-/** The newest `count` events; by default all. */
+/** Shows the newest `count` elections and member changes; by default all. */
 export function Timeline({ count }: { readonly count?: number }) {
   return (
     <ol class="events scroll" tabIndex={0} aria-label={t.timeline}>

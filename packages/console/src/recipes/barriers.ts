@@ -15,9 +15,7 @@ export function looksLikeBarrier({ kind, stat, content }: Child): boolean {
   return isUntouched && (stat.dataLength === 0 || /^\d{1,3}(\.\d{1,3}){3}$/.test(content?.data ?? ''));
 }
 
-/**
- * Returns a predicate for paths that belong to `recipes`. A group claims only its members, as any parent can be one.
- */
+/** Returns a predicate for paths that belong to `recipes`. Of a membership group, only the members match. */
 export function explainedBy(recipes: readonly Recipe[]): (path: string) => boolean {
   const parties = new Set(recipes.flatMap((recipe) => recipe.parties.map(({ path }) => path)));
   const roots = new Set(recipes.flatMap(({ kind, path }) => (kind === 'group' ? [] : [path])));

@@ -62,7 +62,7 @@ async function dataOf(parties: readonly Party[], signal: AbortSignal): Promise<M
 function nameOfKind({ kind, parties }: Recipe, data: readonly string[]): keyof typeof recipeNames {
   if (kind === 'group' && data.some((text) => identityIn(text).isInstance)) return 'service';
   if (kind !== 'lock') return kind;
-  // Corral's recipes write this JSON, and its elections share the names of a lock only in kazoo's layout.
+  // Corral's locks and elections both write this JSON, but their node names are alike only in kazoo's layout.
   const isCorralLock =
     data.some((text) => text.startsWith('{"id":') && text.includes('"since":')) &&
     !parties[0].path.includes('__lock__');
@@ -72,7 +72,7 @@ function nameOfKind({ kind, parties }: Recipe, data: readonly string[]): keyof t
 interface RecipeCardProps {
   readonly recipe: Recipe;
   readonly isDeadlocked?: boolean;
-  /** Default: the recipe's path. */
+  /** The card's title. Default: the recipe's path. */
   readonly title?: string;
 }
 

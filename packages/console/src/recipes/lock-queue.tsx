@@ -18,7 +18,7 @@ export function LockQueue({ path }: { readonly path: string }) {
         { query: { path, order: 'natural', include: 'stat' } },
         signal,
       );
-      // A child that the user may not read has no kind, but keeps its place in the queue.
+      // A child that the user may not read has no `kind`. Assume it is ephemeral, so it stays in the lock's queue.
       const nodes = children
         .filter(({ kind = 'ephemeral' }) => kind === 'ephemeral')
         .map(({ name, stat }) => ({ path: joined(path, name), stat }));

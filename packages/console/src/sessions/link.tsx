@@ -1,4 +1,4 @@
-// A session by the name of its client.
+// Shows a session as a link with its client's name.
 
 import { labelText } from '@corral/protocol';
 import type { ClientLabel } from '@corral/protocol';
@@ -10,14 +10,14 @@ import { Safe } from '../ui/safe.tsx';
 /** The session id of transactions that no client has requested. */
 const noSession = '0x0';
 
-/** The client's name, or else its address, or else the session id. The label is looked up unless it is given. */
+/** The client's name, or else its address, or else the session id. `client` is looked up unless it is given. */
 export const clientName = (id: string, client = labelOf(id)): string =>
   id === noSession ? common.byServer : (client?.name ?? client?.address ?? id);
 
 interface SessionLinkProps {
   readonly id: string;
   readonly client?: ClientLabel | null;
-  /** Adds the address and identities, which unlike the name are not the client's own claim. */
+  /** Also shows the client's address and identities, which the server has verified, unlike its name. */
   readonly detailed?: boolean;
 }
 

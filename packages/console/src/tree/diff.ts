@@ -10,7 +10,7 @@ export interface Chunk {
   readonly mine: readonly string[];
 }
 
-/** Texts that differ in more lines are treated as one replaced block, because the cost grows with the square. */
+/** Texts that differ in more lines than this are shown as one replaced block, because diffing takes quadratic time. */
 const maxEditLength = 2000;
 
 /** For each line of `a`, its index in `b`; -1 for a line that `b` no longer has. */

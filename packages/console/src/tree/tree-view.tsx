@@ -16,7 +16,7 @@ import { VirtualList } from '../ui/virtual-list.tsx';
 import { Outline } from './outline.ts';
 import type { List, OutlineRow } from './outline.ts';
 
-/** Most expanded nodes that get live updates (an event stream allows 100 topics). All other nodes are polled. */
+/** Most expanded nodes that get live updates (an event stream allows 100 subscriptions). All other nodes are polled. */
 const liveBranchesMax = 90;
 const slowRefreshMs = 15_000;
 

@@ -40,7 +40,9 @@ export function Choice({ param, label, options }: ChoiceProps) {
   );
 }
 
-/** The row of filters, with those of the page in `children`. A session is chosen by a link, and removed here. */
+/**
+ * The filter row. `children` adds a page's own filters. The session filter is set by links, and can be cleared here.
+ */
 export function Filters({ children }: { readonly children: ComponentChildren }) {
   const { exact, session } = placeFilter();
   return (

@@ -11,7 +11,7 @@ const spareRows = 6;
 interface VirtualListProps {
   readonly label: string;
   readonly count: number;
-  /** In pixels. Each element that `row` returns must have this height, which CSS has as `--row`. */
+  /** Row height in pixels, available to CSS as `--row`. Each element that `row` returns must have this height. */
   readonly rowHeight: number;
   /** The element of one row, with a `key` and a role that fits `role`. */
   readonly row: (index: number) => ComponentChildren;

@@ -173,7 +173,7 @@ export interface ClientOrigin {
   readonly identities: readonly Identity[];
   /** The transport is safe from eavesdropping and tampering. */
   readonly isSecure: boolean;
-  /** The name of a client inside the server's process. Other clients send theirs. */
+  /** The client's name, if it runs inside the server's process. Network clients send theirs in a request. */
   readonly name?: string | undefined;
 }
 
@@ -210,7 +210,7 @@ export type Input =
   | (Moment & { readonly kind: 'answered'; readonly connection: number; readonly answers: CachedAnswers })
   /** `wasCutOff`: a client thread closed the connection for holding too much memory. */
   | (Moment & { readonly kind: 'closed'; readonly connection: number; readonly wasCutOff?: boolean })
-  /** The result for a token that `SaslAcceptor.defer` has taken. */
+  /** The result of verifying a SASL token asynchronously (see `SaslAcceptor.defer`). */
   | (Moment & { readonly kind: 'saslAnswered'; readonly request: DeferredToken; readonly step: DeferredSaslStep })
   | (Moment & { readonly kind: 'turn' })
   /** Timer input, which the host sends at least once per tickTime. */

@@ -115,20 +115,20 @@ export interface SessionProbe {
   roleChanged(hasLeader: boolean, now: number): void;
 }
 
-/** The facts of a connection that make up its client's label. */
+/** The fields of a connection that describe its client in the history: name, address and identities. */
 export interface LabelSource extends Caller {
   readonly name: string | undefined;
   readonly identities: readonly Identity[];
 }
 
-/** Hooks with which a host records the client of each transaction. */
+/** Hooks with which the server records which client requested each transaction. */
 export interface LabelProbe {
   named(connection: LabelSource): void;
   /** A transaction that this connection requested is about to be applied. */
   wrote(connection: LabelSource, header: TxnHeader, txn: Txn): void;
   /** A closeSession is about to be applied. */
   closing(header: TxnHeader): void;
-  /** The host of member `from` has sent `bytes` with the input `sendLabels`. They are valid only during the call. */
+  /** Member `from` has sent its clients' names, addresses and identities. `bytes` is valid only during the call. */
   received(from: number, bytes: Uint8Array): void;
 }
 

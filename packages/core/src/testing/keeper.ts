@@ -9,7 +9,7 @@ import type { Part } from './multi.ts';
 import { open } from './test-client.ts';
 import type { TestClient } from './test-client.ts';
 
-/** A server with the extensions, and a client that has created `paths`. */
+/** A server with ClickHouse Keeper's extensions, and a client that has created `paths`. */
 export function keeperServer(
   paths: readonly string[] = [],
   options: Partial<ReplicaOptions> = {},

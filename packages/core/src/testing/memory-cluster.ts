@@ -56,7 +56,7 @@ export class MemoryCluster {
 
   node(sid: number): ClusterNode {
     const node = this.nodes.get(sid);
-    if (node === undefined) throw new Error(`there is no server ${sid}`);
+    if (node === undefined) throw new Error(`the in-memory cluster has no server ${sid}`);
     return node;
   }
 

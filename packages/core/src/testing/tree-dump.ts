@@ -72,7 +72,7 @@ export class SnapshotDump {
     const path = decodeText(from.bytes, from.pathStart, from.pathEnd) || '/';
     if (this.#nodes.has(path)) throw new Error(`${path} appears twice in the snapshot`);
     const parent = this.#nodes.get(path.slice(0, path.lastIndexOf('/')) || '/');
-    if (path !== '/' && parent === undefined) throw new Error(`${path} comes before its parent`);
+    if (path !== '/' && parent === undefined) throw new Error(`${path} comes before its parent in the snapshot`);
     if (path !== '/') (parent!.children as string[]).push(path);
     const data = from.dataBytes.slice(from.dataStart, from.dataStart + Math.max(0, from.dataLength));
     const { czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion } = from;

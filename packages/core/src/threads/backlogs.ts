@@ -6,7 +6,7 @@ import type { Link } from '../contract/effects.ts';
 export class Backlogs<T extends { readonly link: Link }> {
   /** Limit on the total unsent output of the connections, in bytes. 0 means no limit. */
   bytesMax = 0;
-  /** Backlog of each client at its last write. */
+  /** Unsent bytes of each client, as of the last write to its socket. */
   readonly #bytes = new Map<T, number>();
   #total = 0;
 

@@ -19,7 +19,7 @@ export const toMain = {
   closed: 5,
   /** Asks for a reply that the client thread wants to cache. Field: the request without its length and xid. */
   lookUp: 6,
-  /** Ends every batch. Fields: time on the thread's clock, flag that requests a renewal of its cache lease. */
+  /** Ends every batch. Fields: time on the thread's clock, flag that asks for more time to serve cached reads. */
   end: 7,
 } as const;
 
@@ -33,13 +33,13 @@ export const toThread = {
   close: 3,
   /** Closes a connection at once. Field: connection serial. */
   cut: 4,
-  /** A reply to cache. Fields: the request from `lookUp`, slot and version of its node, reply body. */
+  /** A reply to cache. Fields: the request from `lookUp`, index and value of its node's version counter, reply body. */
   reply: 5,
-  /** Invalidates the cache. Fields: new generation number, the thread's share of the limit on unread bytes. */
+  /** Clears the reply cache. Fields: count of such invalidations, the thread's share of the limit on unread bytes. */
   generation: 6,
   /** Ends a batch. Fields: the last applied zxid, and the echoed timestamp of the client thread's latest batch. */
   end: 7,
-  /** Ends a batch that grew too large and was sent while the core was still handling an input. */
+  /** Ends a batch that grew too large and was sent while the main thread was still producing output. */
   toBeContinued: 8,
 } as const;
 

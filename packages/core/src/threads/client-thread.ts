@@ -33,7 +33,10 @@ export class Served {
   /** Client bytes forwarded to the main thread, and how many of them it has handled; both modulo 2^32. */
   passed = 0;
   handled = 0;
-  /** Cache generation in which the main thread last reported this connection idle. Forwarding a request clears it. */
+  /**
+   * Set while the main thread has answered all requests of this connection, so cached replies cannot overtake any. The
+   * value is the count of cache invalidations (`Versions.generation`) at that time; a later one voids it.
+   */
   quietIn: number | undefined;
   isPausedByMain = false;
   isPaused = false;
@@ -218,7 +221,7 @@ export class ClientThread {
     this.#parts.after(this.#leaseMs / reportsPerLease, () => this.#reportAll());
   }
 
-  /** Reports cached reads to the main thread. That keeps their sessions alive, and its reply renews the cache lease. */
+  /** Reports cached reads to the main thread. That keeps sessions alive; its reply lets the cache serve longer. */
   #reportAll(): void {
     const watched = [...this.#watched];
     this.#watched.clear();

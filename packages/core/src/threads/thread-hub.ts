@@ -19,7 +19,7 @@ export interface CacheSource {
   writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number;
 }
 
-/** Send a batch once this many connections have pending updates. Those that close without a reply would pile up. */
+/** Send a batch to the client thread once this many connections await a progress report, so closed ones are freed. */
 const touchedMax = 1024;
 
 export class ThreadHub {
@@ -43,7 +43,9 @@ export class ThreadHub {
     return channel;
   }
 
-  /** Call after each input to the core, with the engine's current `cacheSource` and `outputTotalBytesMax`. */
+  /**
+   * Call after each event that the engine handles, with the engine's current `cacheSource` and `outputTotalBytesMax`.
+   */
   stepped(source: CacheSource | undefined, unreadBytesMax = 0): void {
     if (source === this.source && unreadBytesMax === this.#unreadBytesMax) return;
     this.source = source;
@@ -133,7 +135,10 @@ export class ThreadChannel implements LinkOwner {
     to.buffer(this.#body.view());
   }
 
-  /** Runs between two inputs to the core, so all watch events up to the reported zxid are sent by this batch's end. */
+  /**
+   * Ends a batch for the client thread with each connection's progress and the last applied zxid. No transaction is
+   * half applied at this point, so the thread has all watch events up to that zxid once it has read the batch.
+   */
   #finishBatch(): void {
     const { source } = this.#hub;
     const touched = this.#touched;

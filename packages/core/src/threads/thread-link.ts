@@ -6,14 +6,14 @@ import type { CachedAnswers, Link } from '../contract/effects.ts';
 import { cachedOpcodes, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
 import type { Outbox } from './batches.ts';
 
-/** Events of a connection, which the host turns into inputs. */
+/** Callbacks for the socket events of one client connection, which the server passes to its engine. */
 export interface LinkEvents {
   /** Handles bytes[start, end) from the client. The buffer is valid only during the call. */
   received(bytes: Uint8Array, start: number, end: number): void;
   /** Called when the send backlog is empty. `hadToWait`: the socket was full, so the client must have read from it. */
   drained(hadToWait: boolean): void;
   answered(answers: CachedAnswers): void;
-  /** The client has half-closed. The host closes the link after the remaining replies. */
+  /** The client has half-closed. The server closes the connection after the remaining replies. */
   ended(): void;
   /** `wasCutOff`: the thread closed the connection for holding too much memory. */
   closed(wasCutOff: boolean): void;

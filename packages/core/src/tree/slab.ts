@@ -41,7 +41,7 @@ export class Slab {
   readonly #chunks: Uint8Array[] = [];
   /** Views of `#chunks`, for 4-byte access. */
   readonly #views: DataView[] = [];
-  /** Views of `#chunks`, for aligned copies. */
+  /** 32-bit views of the memory in `#chunks`, for copying four bytes at a time. */
   readonly #words: Int32Array[] = [];
   readonly #freeByClass = new Int32Array(classSizes.length);
   readonly #large: Uint8Array[] = [];

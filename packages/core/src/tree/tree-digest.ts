@@ -128,7 +128,7 @@ export class TreeDigest {
     this.refresh(node);
   }
 
-  /** Like `contentChanged` for a node just loaded, but hashes the snapshot's bytes in `view` without reading its row. */
+  /** Adds a node just loaded to the tree digest. Hashes the snapshot's bytes in `view` instead of reading the tree. */
   loaded(node: number, from: SnapshotNode, view: DataView): void {
     const { bytes, pathStart, dataStart, dataLength } = from;
     const mayBeExcluded = bytes[pathStart + 1] === excludedBytes[1];

@@ -1,4 +1,4 @@
-// Carries client labels between the hosts of Corral members. They are not part of the replicated state.
+// Sends client labels (name, address, identities) between Corral members. They are not part of the replicated state.
 
 import { packetTypes, writePacket, zxidNone } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
@@ -12,7 +12,7 @@ type Sender = { readonly isServing: boolean } & (
   | { readonly leader: number; sendLabels(data: Uint8Array): void }
 );
 
-/** A learner with a longer send backlog gets no labels, so that they never cause it to be dropped. */
+/** Client labels (who wrote) are not sent to a learner with more unsent bytes than this, lest it be dropped as slow. */
 const backlogBytesMax = 16 << 20;
 
 export function sendLabels(

@@ -120,7 +120,7 @@ export interface Clients {
 
 /** The replicated state machine. */
 export interface Application {
-  /** Announced to learners when this server leads. */
+  /** True if this server accepts ClickHouse Keeper's writes. As leader, it announces that to its learners. */
   readonly acceptsKeeperWrites?: boolean;
   /** Last zxid applied to the tree. */
   readonly applied: Zxid;

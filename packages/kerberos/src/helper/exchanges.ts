@@ -8,7 +8,7 @@ import { firstToken } from './tickets.ts';
 type Steps = Generator<Step, Step, Uint8Array>;
 
 const noToken = new Uint8Array(0);
-/** A bit mask of security layers, then the maximum message size in three bytes. */
+/** The SASL offer "no security layer": a bit mask of layers, then the maximum message size in three bytes. */
 const noSecurityLayer = Uint8Array.of(1, 0, 0, 0);
 const abandonedAfterMs = 60_000;
 const unfinishedMax = 16_384;
@@ -55,7 +55,7 @@ export async function initiate(credentials: Credentials, service: Service): Prom
 
 function begin(context: SecurityContext, steps: Steps): Step {
   if (unfinished.size >= unfinishedMax) end(unfinished.keys().next().value!);
-  // Not a counter, which a restarted helper would repeat for another connection.
+  // A random login id: after a restart of this process, a counter would repeat the id of another connection's login.
   const exchange = randomUUID();
   unfinished.set(exchange, { context, steps, timer: setTimeout(end, abandonedAfterMs, exchange) });
   return next(exchange, noToken);
@@ -63,7 +63,8 @@ function begin(context: SecurityContext, steps: Steps): Step {
 
 export function next(exchange: string, token: Uint8Array): Step {
   const steps = unfinished.get(exchange)?.steps;
-  if (steps === undefined) throw new Error(`the login was interrupted, or took more than ${abandonedAfterMs} ms`);
+  if (steps === undefined)
+    throw new Error(`the GSSAPI login was interrupted, or took more than ${abandonedAfterMs} ms`);
   let step: IteratorResult<Step, Step> | undefined;
   try {
     step = steps.next(token);

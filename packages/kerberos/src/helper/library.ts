@@ -52,7 +52,7 @@ class Library {
     hostBased: this.#constant('GSS_C_NT_HOSTBASED_SERVICE'),
   };
 
-  /** Returns false if the function needs another token. Throws with the library's message if it fails. */
+  /** Calls a GSSAPI function. Returns false if it needs another token. Throws with the library's message on failure. */
   call(name: Name, ...args: unknown[]): boolean {
     const minor = [0];
     return this.#check(this.#gss(name)(minor, ...args) as number, minor[0]);
@@ -111,7 +111,7 @@ class Library {
 }
 
 function open(koffi: Koffi): LibraryHandle {
-  // The default stack is too small for the resolver and for plugins.
+  // koffi's default stack for asynchronous calls is too small for the DNS resolver and for Kerberos plugins.
   koffi.config({ async_stack_size: 1 << 20 });
   koffi.struct('buffer', { length: 'size_t', value: 'void *' });
   koffi.struct('entry', { key: 'str', value: 'str' });

@@ -19,7 +19,9 @@ export function loadKoffi(): Koffi {
   }
 }
 
-/** An addon loads only from a file. The temporary directory may be read-only or noexec, so there is a second choice. */
+/**
+ * Writes the embedded koffi addon to a file and loads it. Tries a second directory if TMPDIR is read-only or noexec.
+ */
 function loadAsset(): Koffi {
   const addon = embeddedAddon();
   const reasons: string[] = [];

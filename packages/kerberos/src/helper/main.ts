@@ -1,4 +1,4 @@
-// The helper process: answers the calls of its parent, and ends with it.
+// The child process that calls the Kerberos library for its parent, and ends with it.
 
 import { constants, getPriority, setPriority } from 'node:os';
 import type { Calls, Credentials, Reply, Request, Service, Step } from '../messages.ts';
@@ -11,7 +11,7 @@ import { forgetTickets } from './tickets.ts';
 const kdcTimeoutMs = 8000;
 const niceness = 5;
 
-/** The request continues after the timeout, so a later login finds the ticket of a slow KDC. */
+/** Starts a login with a timeout. The KDC request continues after it, so that a later login finds the ticket. */
 async function initiateInTime(credentials: Credentials, service: Service): Promise<Step> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<never>((_, reject) => {
@@ -44,10 +44,10 @@ process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 // Terminals and systemd signal the whole process group, and the parent may need logins while it shuts down.
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => undefined);
 try {
-  // Established sessions go first when CPU time is short.
+  // Lower this process's priority, so that new logins do not take CPU time from established sessions.
   setPriority(Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW));
 } catch {
-  // A sandbox may forbid it.
+  // A sandbox may forbid changing the priority; continue without.
 }
 process.on('message', (request: Request) => {
   void answer(request).then((reply) => process.send?.(reply, () => undefined));

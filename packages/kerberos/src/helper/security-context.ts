@@ -34,7 +34,8 @@ export class SecurityContext {
     const name = this.#newName();
     const reply = this.#gss.output((out) => {
       const args = [this.#context, this.#credential[0], input(token), null, name, null, out, null, null, null];
-      if (!this.#gss.call('accept_sec_context', ...args)) throw new Error('the token is not a plain Kerberos ticket');
+      if (!this.#gss.call('accept_sec_context', ...args))
+        throw new Error('the SASL token is not a plain Kerberos ticket');
     });
     return { reply, principal: this.#display(name) };
   }
@@ -51,7 +52,7 @@ export class SecurityContext {
   verifyServer(reply: Uint8Array): void {
     this.#gss.output((out) => {
       if (!this.#gss.call('init_sec_context', ...this.#initiation(input(reply), out)))
-        throw new Error('the server did not authenticate itself');
+        throw new Error('the server did not authenticate itself in its GSSAPI reply');
     });
   }
 
@@ -108,7 +109,7 @@ export class SecurityContext {
 
   #display([name]: Handle): string {
     const bytes = this.#gss.output((out) => this.#gss.call('display_name', name, out, null));
-    // Lossy decoding could give two principals the same name.
+    // Reject invalid UTF-8: lossy decoding could give two principals the same name.
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   }
 }

@@ -10,7 +10,7 @@ import { SecurityContext, checkKeytab } from './security-context.ts';
 const kinitTimeoutMs = 60_000;
 const renewalMaxMs = 86_400_000;
 
-/** Memory caches whose ticket no server has refused. */
+/** Names of the in-memory ticket caches whose ticket no server has refused. */
 const usable = new Set<string>();
 const latestRequests = new Map<string, Promise<Step>>();
 const renewing = new Set<string>();

@@ -15,7 +15,7 @@ export const clientName = { xid: -16, prefix: '/zookeeper/client=', lengthMax: 1
 
 const unprintable = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
-/** Truncates a field of a label, and replaces the characters that could move a cursor or reorder a line. */
+/** Truncates a client's name or identity, and replaces characters that could move a cursor or reorder a line. */
 export const labelField = (text: string): string => text.slice(0, clientName.lengthMax).replace(unprintable, '?');
 
 /** The name in the path of a naming request; undefined for any other path. */
@@ -28,7 +28,7 @@ export function parseClientName(path: string): string | undefined {
   }
 }
 
-/** A label in one line, such as `billing-1 (10.0.0.7:51234, digest:bob)`. */
+/** Describes a client in one line, such as `billing-1 (10.0.0.7:51234, digest:bob)`. */
 export function labelText({ name, address, identities }: ClientLabel): string {
   const [first, ...rest] = [...(name === null ? [] : [name]), address, ...identities];
   return rest.length === 0 ? first : `${first} (${rest.join(', ')})`;

@@ -67,7 +67,7 @@ export const packetTypes = {
   inForce: 69,
   /** Extension, leader to learner: a session has moved to another server. The body is that of revalidate. */
   moved: 70,
-  /** Extension, both ways: labels of clients, which the hosts exchange. Zab does not read them. */
+  /** Extension, both ways: the name, address and identities of clients, so every member can show who wrote what. */
   labels: 71,
 } as const;
 export type PacketName = keyof typeof packetTypes;

@@ -1,6 +1,6 @@
 // The server's side of a SASL exchange, in any mechanism.
 
-/** Active Directory lists a user's groups in the ticket, which can reach this size. */
+/** Size limit of a Kerberos token. It is large because Active Directory lists a user's groups in the ticket. */
 export const gssapiTokenBytesMax = 65_536;
 
 export type SaslStep =
@@ -14,7 +14,7 @@ export type DeferredSaslStep =
   /** `aborted`: the token could not be checked, so the client should reconnect. */
   | { readonly kind: 'failed' | 'aborted'; readonly reason: string };
 
-/** Identifies the request that a deferred step answers. */
+/** Identifies the SASL request whose token is being verified asynchronously. */
 export interface DeferredToken {
   readonly connection: { readonly id: number; readonly isOpen: boolean };
   readonly xid: number;
@@ -23,6 +23,6 @@ export interface DeferredToken {
 export interface SaslAcceptor {
   /** Answers a token of the client. */
   (token: Uint8Array): SaslStep;
-  /** Called first. Returns true if the host answers the token later instead. The token is valid only during the call. */
+  /** Offered each token first. Returns true to verify it asynchronously. The token is valid only during the call. */
   readonly defer?: (token: Uint8Array, request: DeferredToken) => boolean;
 }

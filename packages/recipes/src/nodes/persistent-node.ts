@@ -144,7 +144,7 @@ export class PersistentNode implements AsyncDisposable {
       else if (this.#sessions.has(stat.ephemeralOwner) || this.#options.onConflict === 'takeOver') {
         await this.#replace(stat, signal);
       } else if (this.#options.onConflict === 'fail') {
-        throw new ConflictError(`${this.#path} belongs to another client`);
+        throw new ConflictError(`the node ${this.#path} belongs to another client`);
       } else return true;
     } catch (error) {
       if (!transient.some((code) => ZkError.is(error, code))) throw error;

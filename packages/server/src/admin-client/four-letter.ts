@@ -85,7 +85,8 @@ export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutM
     });
     socket.on('data', (text: string) => {
       answer += text;
-      if (answer.length > answerBytesMax) socket.destroy(new Error(`the response exceeds ${answerBytesMax >> 20} MiB`));
+      if (answer.length > answerBytesMax)
+        socket.destroy(new Error(`the four-letter word's response exceeds ${answerBytesMax >> 20} MiB`));
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // Ignore a socket error, such as a connection reset, if a response has already arrived.

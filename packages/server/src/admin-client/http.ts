@@ -116,7 +116,7 @@ export async function readAnswer(response: Response): Promise<Answer> {
   let bytes = 0;
   for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
     bytes += chunk.length;
-    if (bytes > answerBytesMax) throw new Error(`the response exceeds ${answerBytesMax >> 20} MiB`);
+    if (bytes > answerBytesMax) throw new Error(`the AdminServer's response exceeds ${answerBytesMax >> 20} MiB`);
     chunks.push(chunk);
   }
   const answer = parseAnswer(Buffer.concat(chunks).toString());

@@ -72,7 +72,7 @@ export function diagnose(directories: DataDirectories, inspected: InspectedFiles
   };
 }
 
-/** How far back the history reaches. Nothing if the directory has a problem, which may be a gap. */
+/** Reports how far back snapshots and logs reach. Empty if the directory has a problem, as the log may have a gap. */
 export function reachFindings(diagnosis: Diagnosis): Finding[] {
   const reach = historyReach(diagnosis);
   if (reach === undefined || diagnosis.findings.some(({ level }) => level === 'problem')) return [];

@@ -42,7 +42,7 @@ const words = {
   hash: everyone(text.hash),
   isro: always(everyone((facts) => [!facts.serving().serving ? 'null' : facts.mode() === 'read-only' ? 'ro' : 'rw'])),
   mntr: everyone(text.mntr),
-  /** A Corral extension: the names of clients, which parsers of `cons` would not expect there. */
+  /** A Corral extension that lists client names. Adding them to `cons` would break its parsers. */
   name: local(clientNames),
   ruok: always(everyone(() => ['imok'])),
   srst: local((facts) => {

@@ -15,10 +15,10 @@ export interface StoredSnapshot {
 }
 
 export interface Archive {
-  /** Oldest first. */
+  /** The snapshots that a replay can start from, oldest first. */
   readonly snapshots: readonly StoredSnapshot[];
   readonly lastZxid: number;
-  /** No transaction up to this time comes after `lastZxid`. */
+  /** The time up to which this history is complete: any transaction after `lastZxid` is later. */
   readonly lastTime: number;
   /** The server's TTL mode, which determines how ephemeralOwner is decoded. */
   readonly ttlNodes: 'off' | 'on' | '3.5.3';

@@ -1,4 +1,4 @@
-// Packs the steps of a plan into transactions, each operation with the version that the plan saw.
+// Packs the steps of an undo or restore into transactions. Each operation expects the node version seen when planning.
 
 import { openAcl, parentPath } from '@corral/protocol';
 import { restoreChecks } from './nodes.ts';
@@ -38,7 +38,7 @@ function* groupsOf({ op, path, before, after }: Step): Generator<Operation[]> {
   for (let sequence = before!.sequence; sequence < after!.sequence; sequence++) yield pair;
 }
 
-/** The checks that mark a multi as a restore. Their node is one that the first operation needs anyway. */
+/** Redundant checks that mark a multi as a restore in the log. They check a node that its first operation needs. */
 function markFor({ op, path }: Operation): Operation[] {
   const check = { op: 'check', path: op === 'create' ? parentPath(path) : path, node: empty, version: -1 } as const;
   return Array.from({ length: restoreChecks }, () => check);

@@ -34,11 +34,11 @@ const pauseMs = 10_000;
 const weightMax = 32 << 20;
 const entryWeight = 300;
 
-/** The children of one node that a session has deleted. */
+/** Deleted children of one parent node, all deleted by the same session. */
 interface Siblings {
   previous: number;
   nodes: number;
-  /** True once the parent is deleted too, whose entry then covers them. */
+  /** True once the parent is deleted too: its deletion is then listed instead of its children's. */
   isCovered: boolean;
 }
 
@@ -57,7 +57,7 @@ interface Entry extends Deletion {
 class DeletionFinder {
   readonly #search: Search;
   readonly #runs = new Map<string, Run>();
-  /** By path, oldest first. */
+  /** The deletions found so far, by path, oldest first. */
   readonly #entries = new Map<string, Entry>();
   #weight = 0;
   #sweptAt = 0;
@@ -72,7 +72,7 @@ class DeletionFinder {
     return [...this.#entries.values()].filter(({ siblings }) => !siblings.isCovered).reverse();
   }
 
-  /** A setData matters only if it can end a recursive delete. */
+  /** A setData needs replaying only shortly after a delete, where it shows that a recursive delete has ended. */
   readonly wantsSetData = (time: number): boolean => time - this.#deletedAt <= pauseMs;
 
   add({ txn, op, path, before, after }: Revision): void {
@@ -123,7 +123,7 @@ class DeletionFinder {
 
 interface Deletions {
   readonly deletions: readonly Deletion[];
-  /** True if there may be older ones. */
+  /** True if there may be older deletions than those listed. */
   readonly truncated: boolean;
   readonly gaps: readonly Gap[];
 }

@@ -1,4 +1,4 @@
-// Reads a data directory of Corral or Apache as an archive. It changes no file and takes no lock.
+// Reads a data directory of Corral or Apache as the source of a log replay. It changes no file and takes no lock.
 
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,11 +29,13 @@ async function* snapshotBytes(file: string): AsyncGenerator<Uint8Array> {
   try {
     yield* openSnapshot(file);
   } catch (error) {
-    throw errorCode(error) === 'ENOENT' ? new ProtocolError('the snapshot has been purged') : error;
+    throw errorCode(error) === 'ENOENT'
+      ? new ProtocolError('the snapshot has been purged since the replay began')
+      : error;
   }
 }
 
-/** The log of a running server, which has applied `upTo`. */
+/** Yields a running server's transaction log from zxid `after` to `upTo`, the last zxid that it has applied. */
 export async function* appliedLog(reader: LogReader, after: number, upTo: number): AsyncGenerator<Uint8Array> {
   try {
     for await (const { bytes } of reader.slices({ after, upTo }, 'oldest')) yield bytes;
@@ -86,7 +88,7 @@ async function endingOf(reader: LogReader, dir: string, { name }: NamedFile, nex
   for await (const slice of reader.slicesOf(name, { after: -1, upTo: Infinity }, 'newest')) {
     if (slices === 0 && slice.last + 1 === next?.zxid) return { last: slice.last, end: slice.end };
     from = slice.offset;
-    // Scan two slices, because the last may hold nothing but a torn record.
+    // Scan the last two slices of the log file, because the last may hold nothing but a torn record.
     if (++slices === 2) break;
   }
   const [files, file] = [new NodeFiles(), join(dir, name)];

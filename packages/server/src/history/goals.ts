@@ -15,16 +15,16 @@ import { ancestorsOf, isWithin, nodesScope, subtreeScope } from './scope.ts';
 export interface Target {
   /** The node to bring back; undefined to delete it. */
   readonly node: NodeState | undefined;
-  /** Restricts the target: to the data, to the ACL, or, for an ancestor, to its existence or to nothing. */
+  /** Restores only the node's data or ACL. An ancestor is only created if missing (`existence`), or left alone. */
   readonly only?: 'data' | 'acl' | 'existence' | 'nothing' | undefined;
   /** The only live state that may be replaced; null if the node must not exist. By default any state may be. */
   readonly expected?: NodeState | null;
 }
 
 export interface Goal {
-  /** The zxid of the state that comes back. */
+  /** The zxid of the past state to restore. */
   readonly at: number;
-  /** By path, parents first. */
+  /** The wanted state of each node, by path, parents first. */
   readonly targets: ReadonlyMap<string, Target>;
   /** Live nodes below this path that are not targets get deleted. */
   readonly prunes?: string | undefined;
@@ -33,7 +33,7 @@ export interface Goal {
 interface Restore {
   readonly path: string;
   readonly at: number;
-  /** `missing` creates the missing nodes of the subtree, and changes no other. */
+  /** How much to restore. `missing` creates the missing nodes of the subtree, and changes no other. */
   readonly extent: 'node' | 'subtree' | 'missing';
   /** Called for each node that is read. Throws to refuse the restore. */
   readonly check?: (path: string, past: PastTree) => void;
@@ -66,7 +66,7 @@ export async function restoreGoal(archive: Archive, { path: top, at, extent, che
     targets.set(path, { node: nodeAt(past.tree, path), ...(extent === 'missing' && { expected: null }) });
     if (targets.size % nodesPerTurn === 0) await setImmediate();
   }
-  // A mistyped moment must not delete the whole subtree.
+  // Refuse a zxid or time at which the node did not exist: restoring that state would delete the whole subtree.
   if (!targets.has(top))
     throw new HistoryError('notFound', `${top} did not exist at ${formatZxid(at)}, so there is nothing to restore`);
   return { at, targets, prunes: extent === 'subtree' ? top : undefined };

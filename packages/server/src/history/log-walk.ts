@@ -1,5 +1,5 @@
-// Visits the records of an archive in zxid order, and verifies their checksums and that none is missing. A replay skips
-// most records, so nothing is allocated per record.
+// Visits the transaction log's records in zxid order, and verifies their checksums and that none is missing. A replay
+// skips most records, so nothing is allocated per record.
 
 import { logHeaderBytes, readTxnPayload, recordPrefixBytes, treeDigestVersion, txnHeaderBytes } from '@corral/core';
 import type { SnapshotSink, TxnDigest, TxnRecord } from '@corral/core';
@@ -21,7 +21,7 @@ const ignored: SnapshotSink = { session: () => undefined, acl: () => undefined, 
 
 const longAt = (view: DataView, at: number): number => view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4);
 
-/** Receives the walk, positioned at a record. Returns false to stop. */
+/** Called for each transaction log record. Returns false to stop reading. */
 type Visitor = (record: LogWalk) => boolean;
 
 export class LogWalk {
@@ -54,7 +54,7 @@ export class LogWalk {
     return this.view.getInt32(this.start + typeAt);
   }
 
-  /** Decodes the current record. Node data is a view of the chunk. */
+  /** Decodes the current record. Node data is not copied: it points into `bytes`. */
   decode(): TxnRecord {
     return readTxnPayload(this.bytes, this.start, this.end, 'inPlace');
   }
@@ -90,9 +90,10 @@ export class LogWalk {
     while (at < bytes.length && !this.#isDone) {
       const start = at + recordPrefixBytes;
       const end = start + txnHeaderBytes > bytes.length ? start : start + view.getInt32(start - 4);
-      if (end < start + txnHeaderBytes || end >= bytes.length) throw new ProtocolError('a log record is cut off');
+      if (end < start + txnHeaderBytes || end >= bytes.length)
+        throw new ProtocolError('a transaction log record is cut off');
       const zxid = longAt(view, start + zxidAt);
-      // This also skips repeated zxids: Apache reuses one for an error that changes nothing.
+      // Skip records already visited, and repeated zxids: Apache reuses one for an error that changes nothing.
       if (zxid > this.zxid) {
         if (adler32(bytes, start, end) !== view.getUint32(at + 4))
           throw new ProtocolError('the next log record is damaged (wrong checksum)');

@@ -1,4 +1,4 @@
-// The nodes of one scope at a past zxid. The core's tree applies the transactions, as it does in recovery.
+// A part of the tree as it was at a past zxid, rebuilt by applying the log to a snapshot as recovery does.
 
 import { accessPath, txnHeaderBytes, txnKinds } from '@corral/core';
 import type { AccessRules, RestoredState, TxnHeader } from '@corral/core';
@@ -13,9 +13,9 @@ import { leadsToRules, matches } from './scope.ts';
 import type { Scope } from './scope.ts';
 
 export interface Listener {
-  /** Called before a node changes. False leaves the change out. */
+  /** Called before a node changes. If it returns false, the change is not reported to `changed`. */
   readonly shows?: ((path: string, past: PastTree) => boolean) | undefined;
-  /** In a scope that omits data, a setData is replayed only if this accepts its time. */
+  /** If the replay omits node data, a setData is replayed only if this accepts its time. */
   readonly wantsSetData?: (time: number) => boolean;
   readonly changed: (revision: Revision, past: PastTree) => void;
 }
@@ -33,7 +33,7 @@ export class PastTree {
   readonly #scope: Scope;
   readonly #state: RestoredState;
   #zxid = 0;
-  /** The last transaction that did not fit the tree. */
+  /** Zxid of the last transaction that contradicted the replayed tree, for example by an unexpected version. */
   #lastMisfit = 0;
   /** Apache's snapshots are fuzzy: they may contain parts of the transactions up to this zxid. */
   exactFrom = 0;
@@ -46,7 +46,7 @@ export class PastTree {
     this.#state.tree.observers = [this.#state.access];
   }
 
-  /** Undefined if the snapshot is unreadable, or if a gap in the log hides where it ends. */
+  /** Loads the nodes in `scope` from a snapshot. Undefined if it is unreadable, or a log gap hides where it ends. */
   static async load(archive: Archive, scope: Scope, snapshot: StoredSnapshot): Promise<PastTree | undefined> {
     const first = new PastTree(archive, scope);
     const outcome = await first.#load(snapshot);
@@ -126,7 +126,7 @@ export class PastTree {
 
   #isKept({ bytes, view }: LogWalk, type: number, body: number): boolean {
     if (writeTypes.has(type)) return this.#scope.keeps(bytes, body + 4, body + 4 + view.getInt32(body));
-    // An unknown type may change any node, so let the decoder reject it.
+    // An unknown transaction type may change any node, so let the decoder reject it.
     return type > 0 && !txnKinds.has(type);
   }
 
@@ -166,7 +166,7 @@ export class PastTree {
 
   #fits(write: NodeTxn): boolean {
     const { tree } = this;
-    // Servers also write the configuration without a transaction.
+    // Accept any version of /zookeeper/config, because servers also write it without a transaction.
     if (write.path === systemPaths.config) return true;
     const node = tree.find(write.path);
     if (write.kind === 'create') return node < 0 && tree.find(parentPath(write.path)) >= 0;

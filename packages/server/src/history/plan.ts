@@ -29,7 +29,7 @@ export interface Plan {
 /** The live nodes by path, parents first: the targets that exist, and all nodes below `Goal.prunes`. */
 export type LiveNodes = ReadonlyMap<string, NodeState>;
 
-/** A sequence counter advances only by creating a child, so a longer distance is reported instead. */
+/** Most steps by which a restore advances a sequence counter, as each takes a create. A larger gap is only reported. */
 const advanceMax = 100_000;
 const conflictsShown = 10;
 
@@ -55,7 +55,7 @@ function opsFor({ node, only }: Target, live: NodeState | undefined): Step['op']
   return ops;
 }
 
-/** Describes the later change that reaching the target would overwrite. */
+/** Describes the later change that restoring this node would overwrite. */
 function laterChange({ expected, only }: Target, live: NodeState | undefined, since: number): string | undefined {
   if (live === undefined) return expected ? 'has been deleted' : undefined;
   const changed = `was changed by ${formatZxid(live.mzxid)}`;
@@ -87,7 +87,7 @@ class Planner {
     this.#since = since;
   }
 
-  /** Deletes a live node if the goal says so. Call it for children before their parents. */
+  /** Deletes a live node if the restored state lacks it. Call it for children before their parents. */
   remove(path: string): void {
     const [live, target] = [this.#live.get(path)!, this.#goal.targets.get(path)];
     if (target?.node !== undefined || target?.only === 'nothing' || isSystemPath(path)) return;
@@ -135,7 +135,7 @@ class Planner {
   #noteSequence(path: string): void {
     if (!/\d{10}$/.test(path)) return;
     const [parent, next] = [parentPath(path), Number(path.slice(-10)) + 1];
-    // A number beyond the parent's counter was chosen by a client.
+    // Ignore a name suffix above the parent's past sequence counter: a client chose it, not the server.
     if (next <= (this.#goal.targets.get(parent)?.node?.sequence ?? 0))
       this.sequences.set(parent, Math.max(next, this.sequences.get(parent) ?? 0));
   }

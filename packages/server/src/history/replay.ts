@@ -17,7 +17,7 @@ export interface Gap {
 }
 
 interface Range {
-  /** Undefined for the beginning of the history. */
+  /** The range starts after this zxid; undefined to start at the oldest retained state. */
   readonly after: number | undefined;
   readonly upTo: number;
 }
@@ -31,7 +31,7 @@ class BeforeHistory extends HistoryError {
   }
 }
 
-/** The zxid of the state at a moment. Throws HistoryError if the archive does not cover it. */
+/** The zxid of the state at a given time or zxid. Throws HistoryError if snapshots and logs do not cover it. */
 export async function zxidAt(archive: Archive, moment: Moment): Promise<number> {
   const { snapshots, lastZxid, lastTime } = archive;
   if (snapshots.length === 0) throw new HistoryError('notFound', 'there is no snapshot to replay the log on');
@@ -83,7 +83,7 @@ async function zxidAtTime(archive: Archive, time: number): Promise<number> {
   throw gap!;
 }
 
-/** The nodes of a scope right after the transaction `zxid`. Throws HistoryError. */
+/** Rebuilds the nodes selected by `scope` as they were right after the transaction `zxid`. Throws HistoryError. */
 export async function treeAt(archive: Archive, scope: Scope, zxid: number): Promise<PastTree> {
   let reason = 'there is no earlier snapshot';
   for (const snapshot of archive.snapshots.filter((one) => one.zxid <= zxid).reverse()) {

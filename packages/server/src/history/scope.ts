@@ -7,9 +7,9 @@ import { decodeText, encodeText, parentPath } from '@corral/protocol';
 export interface Scope {
   /** True if a replay keeps the node whose path is bytes[start, end). */
   readonly keeps: (bytes: Uint8Array, start: number, end: number) => boolean;
-  /** True if a kept node is one of those asked for. */
+  /** True if the user asked for this node; false if it is kept only as an ancestor or for the access rules. */
   readonly includes: (path: string) => boolean;
-  /** Saves time and memory if only names and ACLs matter. */
+  /** Replays without node data, which saves time and memory if only names and ACLs matter. */
   readonly omitsData?: boolean;
 }
 

@@ -18,7 +18,7 @@ export function dialHost(options: TcpNetConnectOpts & { readonly host: string })
     if (dialed.size === 0) return;
     resolver.refresh(host, ({ addresses, error }) => {
       if (socket.connecting && error === undefined && !addresses.some((address) => dialed.has(address)))
-        socket.destroy(new Error(`${host} has moved to ${addresses.join(', ')}`));
+        socket.destroy(new Error(`the DNS name ${host} has moved to ${addresses.join(', ')}`));
     });
   }, recheckMs);
   return socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer));

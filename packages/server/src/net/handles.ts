@@ -6,7 +6,7 @@ import type { Server, Socket } from 'node:net';
 export interface Handle {
   readonly fd: number;
   onread: () => void;
-  /** Kept by `Socket`, which calls `readStart` only if this is false. */
+  /** Maintained by Node's `net.Socket`, which calls `readStart` only if this is false. */
   reading?: boolean;
   unref(): void;
   useUserBuffer(buffer: Uint8Array): void;

@@ -8,7 +8,7 @@ export interface BatchedSender {
   sendBatched(bytes: Uint8Array, start: number, end: number): void;
 }
 
-/** Longer output is sent at once: copying it would cost more than batching saves. */
+/** Output longer than this is sent at once: copying it would cost more than batching saves. */
 export const batchedBytesMax = 2048;
 /** A full batch is sent at once, which bounds the delay of its first reply. */
 const sendersMax = 64;
@@ -26,7 +26,7 @@ export function sendLater(sender: BatchedSender, out: JuteWriter): void {
   out.clear();
   senders[count] = sender;
   ends[count++] = held.length;
-  // The first reply of a turn is often the only one, and then must not wait.
+  // Send the first reply of an event loop turn at once: it is often the only one, so batching would only delay it.
   if (count === sendersMax || !isScheduled) sendBatch();
   if (!isScheduled) setImmediate(endOfTurn);
   isScheduled = true;

@@ -125,7 +125,8 @@ const formats = {
 
 function writeToStdout(text: string): void {
   const { stdout } = process;
-  if (stdout.writableLength > unreadBytesMax) throw new Error('standard output is not being read');
+  if (stdout.writableLength > unreadBytesMax)
+    throw new Error('standard output is not being read, so audit records pile up');
   stdout.write(text);
   if (stdout.errored !== null) throw stdout.errored;
 }

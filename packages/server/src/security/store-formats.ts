@@ -77,7 +77,8 @@ const shroudedKey = (info: Node, password: string): KeyObject =>
 
 function child(node: Node, ...path: number[]): Node {
   return path.reduce(({ value }, index) => {
-    if (typeof value === 'string' || index >= value.length) throw new Error('unexpected ASN.1 structure');
+    if (typeof value === 'string' || index >= value.length)
+      throw new Error('unexpected ASN.1 structure in the key or trust store');
     return value[index];
   }, node);
 }

@@ -14,11 +14,13 @@ import type { LabelStore } from './label-store.ts';
 type Recipients = (sid: number) => boolean;
 
 const recordsPerMessage = 256;
-/** Blocks sent to a member that joins. One that has missed more gets a snapshot, and so has no older log. */
+/**
+ * Most files of client labels (who wrote) sent to a joining member. One that missed more gets a snapshot, not a log.
+ */
 const blocksRepeated = 4;
 /** Limit on the received messages that wait to be handled. Further ones are dropped. */
 const queuedBytesMax = 16 << 20;
-/** Added to the size of each queued message, so that short ones are limited too. */
+/** Added to the size of each queued message, so that the queue's byte limit also bounds many short messages. */
 const overheadBytes = 1024;
 const everyone: Recipients = () => true;
 
@@ -26,7 +28,7 @@ export class LabelExchange {
   readonly #store: LabelStore;
   readonly #step: (input: InputBody) => void;
   readonly #failed: (error: unknown) => void;
-  /** The members whose `since` is being answered. */
+  /** Ids of the members that have just joined, and are being sent the client labels (who wrote) that they missed. */
   readonly #joining = new Set<number>();
   #queue = Promise.resolve();
   #queuedBytes = 0;
@@ -41,13 +43,13 @@ export class LabelExchange {
     this.#send('new', records, everyone).catch(this.#failed);
   }
 
-  /** On a learner that has joined a leader: exchanges the labels from `zxid` on, in both directions. */
+  /** On a learner that has joined a leader: exchanges client labels (who wrote) from `zxid` on, in both directions. */
   joined(zxid: number): void {
     this.#sendText(`since ${formatZxid(zxid)}\n`, everyone);
     this.#repeat(zxid, everyone).catch(this.#failed);
   }
 
-  /** Called during a step of the core, so the message is handled later. */
+  /** Queues a message from member `from`. It is handled later, because the engine is in the middle of an event. */
   received(from: number, bytes: Uint8Array): void {
     const size = bytes.length + overheadBytes;
     if (this.#queuedBytes + size > queuedBytesMax) return;
@@ -70,7 +72,7 @@ export class LabelExchange {
       added.push(record);
     }
     void this.#store.files.flush();
-    // Only a leader has other members to pass them on to.
+    // A leader forwards the new client labels to its other learners. On a learner, this sends nothing.
     await this.#send(kind, added, (sid) => sid !== from);
   }
 

@@ -1,5 +1,5 @@
-// The client labels that a server knows, its own and those of other members: by transaction in files, and by session in
-// memory.
+// The client labels (name, address, identities) that a server knows, its own and those of other members: by transaction
+// in files, and by session in memory.
 
 import type { EngineView } from '@corral/core';
 import type { ClientLabel, SessionId } from '@corral/protocol';
@@ -7,13 +7,13 @@ import type { LabelFiles } from '../storage/label-files.ts';
 import { labelBlockOf } from '../storage/label-format.ts';
 import type { LabelRecord } from '../storage/label-format.ts';
 
-/** Labels of ended sessions that stay in memory. */
+/** Number of ended sessions whose client name, address and identities stay in memory. */
 const endedMax = 10_000;
 
 export class LabelStore {
   readonly files: LabelFiles;
   readonly #view: () => EngineView;
-  /** The latest label of each session, with the zxid of its latest stored record. */
+  /** Each session's latest client label (name, address, identities), with the zxid at which it was last stored. */
   readonly #latest = new Map<bigint, LabelRecord>();
 
   constructor(files: LabelFiles, view: () => EngineView) {
@@ -36,13 +36,13 @@ export class LabelStore {
     return zxid === 0 ? this.#latest.has(session) : (await this.files.index.recordAt(session, zxid))?.zxid === zxid;
   }
 
-  /** The labels of the open sessions, without zxids. */
+  /** The client labels (name, address, identities) of the open sessions, without zxids. */
   live(): LabelRecord[] {
     const open = [...this.#latest.values()].filter(({ session }) => this.#isLive(session));
     return open.map((record) => ({ ...record, zxid: 0 }));
   }
 
-  /** Stores the label of a session at `zxid`, unless it has a record in block `first` or later. True if it did. */
+  /** Stores a session's client label again at `zxid`, unless a file from zxid `first` on has it. True if stored. */
   renew(session: bigint, zxid: number, first = labelBlockOf(zxid)): boolean {
     const latest = this.#latest.get(session);
     if (latest === undefined || (latest.zxid > 0 && latest.zxid >= first)) return false;
@@ -50,7 +50,7 @@ export class LabelStore {
     return true;
   }
 
-  /** After a restart, reads the labels of the sessions that own ephemeral nodes: their clients may never return. */
+  /** After a restart, loads the client names and addresses of ephemeral owners: those clients may never return. */
   async load(signal: AbortSignal): Promise<void> {
     const wanted = new Set(this.#owners());
     for (const block of (await this.files.blocks()).reverse()) {
@@ -61,7 +61,7 @@ export class LabelStore {
     }
   }
 
-  /** Deletes the labels of transactions before `zxid`. A lock can be older than the log, so its owner's label moves. */
+  /** Deletes client labels (who wrote) before `zxid`. Those of ephemeral owners are first copied to a newer file. */
   async purge(zxid: number): Promise<void> {
     const first = labelBlockOf(zxid);
     for (const session of this.#owners()) this.renew(session, this.#view().tree.lastZxid + 1, first);

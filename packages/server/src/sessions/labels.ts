@@ -1,5 +1,5 @@
-// Records who this server's clients are (docs/decisions/0035). A connection gets a label when it sends a name, writes, or
-// stays open for a second, so a short anonymous session costs nothing.
+// Records who this server's clients are (docs/decisions/0035). A connection gets a label (name, address, identities)
+// when it sends a name, writes, or stays open for a second, so a short anonymous session costs nothing.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InputBody, LabelProbe, LabelSource, Txn, TxnHeader } from '@corral/core';
@@ -15,22 +15,22 @@ import type { SessionHistory } from './history.ts';
 import { LabelExchange } from './label-exchange.ts';
 import { LabelStore } from './label-store.ts';
 
-/** Minimum interval between two batches of labels. */
+/** Minimum interval at which new client labels (name, address, identities) are stored and sent to other members. */
 const batchMs = 10;
 const sweepMs = 500;
 const labelsPerSweep = 1000;
-/** Time allowed for a label to arrive from another member after its transaction. */
+/** Time allowed for a client label (who wrote) to arrive from another member after its transaction. */
 const arrivalMs = 100;
-/** The labels of this many transactions before a disconnect may have been lost with the connection. */
+/** After rejoining a leader, resend the client labels (who wrote) of this many earlier zxids: they may be lost. */
 const zxidsRepeated = 4096;
 const warningIntervalMs = 600_000;
 
 interface Labeled {
   readonly connection: LabelSource;
-  /** The list from which `label` was made. A connection replaces its list instead of changing it. */
+  /** The identities from which `label` was made. A connection replaces this array on a change, so `===` detects one. */
   readonly identities: LabelSource['identities'];
   readonly label: ClientLabel;
-  /** The label is stored for all writes before this zxid. */
+  /** Writes before this zxid are covered by the stored client label; a later write must store it again. */
   storedUntil: number;
 }
 
@@ -40,7 +40,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   readonly #exchange: LabelExchange;
   readonly #logger: Logger;
   readonly #stopped = new AbortController();
-  /** By connection id, for a lookup on every write. */
+  /** Each connection's client label (name, address, identities), indexed by connection id: every write looks it up. */
   readonly #labeled: (Labeled | undefined)[] = [];
   readonly #unpublished: LabelRecord[] = [];
   #loaded: Promise<void> | undefined;
@@ -48,7 +48,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   #isFlushDue = false;
   #flushedAt = -Infinity;
   #warnedAt = -Infinity;
-  /** The roles in which this member has exchanged labels, and its last zxid in the latest of them. */
+  /** The Zab role objects for which client labels were exchanged, and this member's last zxid in the latest role. */
   readonly #roles = new WeakSet<object>();
   #exchangedUpTo = 0;
 
@@ -82,16 +82,16 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     return this.#store.files.flush();
   }
 
-  /** Deletes the labels of transactions before `zxid`. Never rejects. */
+  /** Deletes the client labels (who wrote) of transactions before `zxid`. Never rejects. */
   purge(zxid: number): Promise<void> {
     return this.#load()
       .then(() => (this.#stopped.signal.aborted ? undefined : this.#store.purge(zxid)))
       .catch(this.#failed);
   }
 
-  // Lookups.
+  // Looking up the client behind a session or a transaction.
 
-  /** The label of an open or recently ended session of any member. */
+  /** The client's name, address and identities of an open or recently ended session of any member. */
   labelOf(id: bigint): ClientLabel | undefined {
     const session = BigInt.asIntN(64, id) as SessionId;
     const known = this.#store.labelOf(session);
@@ -108,7 +108,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     return this.#store.files.index.labelAt(session, zxid);
   }
 
-  /** The stored labels from `zxid` to the end of its block. */
+  /** The stored client labels (who wrote) from `zxid` to the end of the file that covers it, as JSON lines. */
   async textFrom(zxid: number): Promise<string> {
     const engine = this.#history.parts.engine();
     const block = labelBlockOf(zxid);
@@ -117,7 +117,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     return formatLabels((await this.#store.files.read(block)).filter((record) => record.zxid >= zxid));
   }
 
-  // Hooks that the core calls during a step.
+  // Hooks that the engine calls synchronously while it handles requests and commits.
 
   named(connection: LabelSource): void {
     if (connection.session !== undefined)
@@ -171,7 +171,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     else setTimeout(() => this.flush(), batchMs).unref();
   }
 
-  /** Writes the new labels, and sends them to the other members. */
+  /** Writes the new client labels (name, address, identities) to disk, and sends them to the other members. */
   flush(): void {
     this.#isFlushDue = false;
     this.#flushedAt = performance.now();

@@ -27,7 +27,7 @@ export function lostNodes(tree: Tree, session: SessionId): LostNode[] {
   return [...sequential, ...others].slice(0, keptMax);
 }
 
-/** Null if the node has too many siblings to compare. */
+/** True if no sibling is older than the node. Null if it has too many siblings to compare. */
 function isOldestChild(tree: Tree, node: number): boolean | null {
   const parent = tree.parent(node);
   if (tree.childCount(parent) > siblingsMax) return null;

@@ -6,7 +6,7 @@ type Tree = Pick<EngineView['tree'], 'indexEnd' | 'isLive' | 'cversion'>;
 
 const nodesPerTurn = 50_000;
 
-/** A counter that has overflowed is negative, and counts as the highest. */
+/** A node's sequence counter. One that has overflowed is negative, and counts as the highest. */
 const counterOf = (tree: Tree, node: number): number =>
   node < tree.indexEnd && tree.isLive(node) ? tree.cversion(node) >>> 0 : 0;
 
@@ -14,7 +14,9 @@ export class SequenceUsage {
   #highest = 0;
   #isScanning = false;
 
-  /** A large tree is scanned in the background, so the next call may find a higher counter. */
+  /**
+   * The highest sequence counter, in percent of its range. A large tree is scanned in the background, so it may lag.
+   */
   percent(tree: Tree): number {
     if (!this.#isScanning) this.#scan(tree, 0);
     return Math.min(100, Math.floor((100 * counterOf(tree, this.#highest)) / 2 ** 31));

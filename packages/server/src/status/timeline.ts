@@ -17,7 +17,7 @@ const eventsMax = 100;
 const observationMsMax = 15_000;
 
 export class Timeline {
-  /** Newest first. */
+  /** The recorded elections and member changes, newest first. */
   events: readonly EnsembleEvent[] = [];
   #last: Sample | undefined;
   #lastLeader: number | undefined;

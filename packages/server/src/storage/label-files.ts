@@ -1,5 +1,5 @@
-// The files `clients.<zxid>` beside the snapshots, each with one block of client labels. Apache ZooKeeper ignores them.
-// They are not synced to disk, because no write may wait for its label.
+// The files `clients.<zxid>` in the snapshot directory, each with the client labels (name, address, identities) of one
+// block of zxids. Apache ZooKeeper ignores them. They are not synced to disk, because no write may wait for its label.
 
 import { appendFile, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,12 +8,12 @@ import type { LabelRecord } from './label-format.ts';
 import { LabelIndex } from './label-index.ts';
 import type { ClientLabels } from './label-index.ts';
 
-/** Limit on the records that wait for a slow disk. Further ones are dropped. */
+/** Limit on the client label records that wait for a slow disk. Further ones are dropped. */
 const pendingMax = 100_000;
 
 const nameOf = (block: number): string => `clients.${block.toString(16)}`;
 
-/** The label files among the names, oldest first. */
+/** Selects the `clients.<zxid>` files from a directory listing, oldest first. */
 export const labelFilesIn = (names: readonly string[]): { name: string; zxid: number }[] =>
   names
     .filter((name) => /^clients\.[\da-f]{1,14}$/.test(name))
@@ -23,7 +23,7 @@ export const labelFilesIn = (names: readonly string[]): { name: string; zxid: nu
 const readBlock = (dir: string, block: number): Promise<LabelRecord[]> =>
   readFile(join(dir, nameOf(block)), 'utf8').then(parseLabels, () => []);
 
-/** The client labels in the `version-2` directory of a dataDir. */
+/** Looks up the client of each transaction in the `version-2` directory of a dataDir. */
 export const labelsInDirectory = (snapDir: string): ClientLabels =>
   new LabelIndex((block) => readBlock(snapDir, block));
 
@@ -33,7 +33,7 @@ export class LabelFiles {
   readonly #failed: (error: unknown) => void;
   readonly #pending: LabelRecord[] = [];
   #writing = Promise.resolve();
-  /** The block of the last successful append. Any other file may end in a torn line. */
+  /** First zxid of the file that was last appended to successfully. Any other file may end in a torn line. */
   #intact: number | undefined;
 
   constructor(snapDir: string, failed: (error: unknown) => void) {
@@ -48,7 +48,7 @@ export class LabelFiles {
     this.index.added(record);
   }
 
-  /** Never rejects. */
+  /** Appends the queued records to their files. Never rejects. */
   flush(): Promise<void> {
     return (this.#writing = this.#writing.then(() => this.#append()).catch(this.#failed));
   }
@@ -69,7 +69,7 @@ export class LabelFiles {
     return readBlock(this.#dir, block);
   }
 
-  /** The stored blocks, oldest first. */
+  /** The first zxid of each `clients.<zxid>` file, oldest first. */
   async blocks(): Promise<number[]> {
     await this.flush();
     return labelFilesIn(await readdir(this.#dir)).map(({ zxid }) => zxid);

@@ -8,7 +8,7 @@ import { formatSessionId, formatZxid, isSafeZxid, labelField } from '@corral/pro
 import type { ClientLabel } from '@corral/protocol';
 
 export interface LabelRecord {
-  /** The label applies from this zxid to the end of its block. 0 for a label that belongs to no transaction. */
+  /** The session's writes from this zxid to the end of the file's zxid range have this client. 0: no transaction. */
   readonly zxid: number;
   readonly session: bigint;
   readonly label: ClientLabel;
@@ -20,7 +20,7 @@ const format = 1;
 const lineLengthMax = 4096;
 const linesPerTurn = 256;
 
-/** The first zxid of the block that contains `zxid`. */
+/** The first zxid of the fixed-size zxid range ("block") that contains `zxid`. Each block has one file. */
 export const labelBlockOf = (zxid: number): number => zxid - (zxid % zxidsPerBlock);
 
 const lineOf = ({ zxid, session, label }: LabelRecord): string =>
@@ -28,7 +28,7 @@ const lineOf = ({ zxid, session, label }: LabelRecord): string =>
 
 export const formatLabels = (records: readonly LabelRecord[]): string => records.map(lineOf).join('');
 
-/** Skips lines that are damaged or have a later format. A long text is parsed over several event loop turns. */
+/** Parses client labels from JSON lines, skipping damaged lines and newer formats. Yields to the event loop. */
 export async function parseLabels(text: string): Promise<LabelRecord[]> {
   const records: LabelRecord[] = [];
   let lines = 0;

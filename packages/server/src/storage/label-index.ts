@@ -1,4 +1,4 @@
-// Looks up the client of a transaction, in blocks of labels that are loaded on demand.
+// Looks up the name, address and identities of a transaction's client. Loads one range of zxids at a time, on demand.
 
 import type { ClientLabel } from '@corral/protocol';
 import { labelBlockOf } from './label-format.ts';
@@ -36,7 +36,7 @@ export class LabelIndex implements ClientLabels {
     return latest;
   }
 
-  /** Keeps a cached block up to date with a record that is being stored. */
+  /** Adds a newly stored client label to the cache, if its range of zxids is loaded. */
   added(record: LabelRecord): void {
     const cached = this.#blocks.get(labelBlockOf(record.zxid));
     if (cached !== undefined) insert(cached.records, record);

@@ -11,7 +11,7 @@ import { historyReach, planRetention, retainMsOf } from './retention.ts';
 
 export const snapshotsKeptMin = 3;
 const hourMs = 3_600_000;
-/** Interval at which the size of the history is checked between two purges. */
+/** Interval at which the total size of snapshots and logs is checked between two purges. */
 const sizeCheckMs = 60_000;
 
 export interface PurgeOptions extends HistoryDirs {

@@ -10,7 +10,7 @@ import { labelFilesIn } from './label-files.ts';
 
 const defaults = { hours: 24, bytesMax: 10 * 2 ** 30, diskShare: 0.1 };
 
-/** Some file systems do not report their size. */
+/** Stands in for the statfs result of a file system that does not report its size: unlimited space. */
 const unknownDisk = { bsize: 1, blocks: Infinity, bavail: Infinity };
 
 interface Named {
@@ -24,7 +24,7 @@ interface Measured {
   readonly modified: number;
 }
 
-/** Each list is sorted by zxid. */
+/** The snapshots, logs and `clients.<zxid>` files of a server, each sorted by zxid. */
 type HistoryFiles = Readonly<Record<'snapshots' | 'logs' | 'labels', readonly Measured[]>>;
 
 export interface Retention {
@@ -38,7 +38,7 @@ export interface Retention {
   readonly expired: number;
 }
 
-/** The snapshots that the log continues. A SNAP removes all logs, which cuts off the older snapshots. */
+/** The snapshots from which the log can be replayed. A SNAP removes all logs, which cuts off the older snapshots. */
 function continued<T extends { readonly zxid: number }>(snapshots: readonly T[], firstLog = Infinity): T[] {
   return snapshots.slice(
     Math.max(
@@ -48,7 +48,7 @@ function continued<T extends { readonly zxid: number }>(snapshots: readonly T[],
   );
 }
 
-/** The oldest snapshot that the log continues, and when it was written. Undefined if none can be read. */
+/** The oldest snapshot from which the log can be replayed, and when it was written. Undefined if none can be read. */
 export function historyReach({ snapDir, logDir }: HistoryDirs): { zxid: number; since: number } | undefined {
   try {
     const oldest = continued(snapshotsIn(readdirSync(snapDir)), logFilesIn(readdirSync(logDir)).at(0)?.zxid).at(0);
@@ -94,7 +94,9 @@ export async function planRetention(settings: LiveSettings, { snapDir, logDir }:
   return { retainMs, bytesMax, bytes, keepFrom, expired: files.snapshots.filter(({ zxid }) => zxid < keepFrom).length };
 }
 
-/** A full disk halts the server, so the history never takes more space than it leaves free. */
+/**
+ * The size limit of retained snapshots and logs. At most as much as they leave free, as a full disk halts the server.
+ */
 export function sizeLimit(
   givenMb: number | undefined,
   used: number,

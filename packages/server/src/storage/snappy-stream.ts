@@ -15,7 +15,7 @@ export type ReadNext = (length: number) => Uint8Array;
 export function* unpackSnappyStream(read: ReadNext): Iterable<Uint8Array> {
   const header = read(16);
   if (header.length < 16 || magic.some((byte, at) => header[at] !== byte))
-    throw new ProtocolError('not a snappy stream');
+    throw new ProtocolError('not a snappy stream: the file lacks the snappy header');
   if (new JuteReader(header, 12).int() > versionsSupported)
     throw new ProtocolError('the snappy stream has a newer version than this release supports');
   for (let prefix = read(4); prefix.length > 0; prefix = read(4)) {

@@ -27,7 +27,7 @@ export type ClientOp =
       /** Expected version of the active configuration. */
       readonly version?: number;
     }
-  /** A multi of any writes. `path` is that of the first. */
+  /** A multi of arbitrary writes. `path` is the path of its first operation. */
   | { readonly kind: 'atomic'; readonly path: string; readonly parts: readonly ClientOp[] }
   | { readonly kind: 'children' | 'exists'; readonly path: string; readonly watch: boolean }
   | { readonly kind: 'check' | 'delete' | 'get' | 'sync' | 'close'; readonly path: string };

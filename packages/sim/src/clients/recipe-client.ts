@@ -85,7 +85,7 @@ export class RecipeClient {
     if (this.state === 'waiting') this.#resume();
   }
 
-  /** Drops the queued request: in a new session, an ack would delete another consumer's claim. */
+  /** On session expiry, drops the queued request: in a new session, an ack would delete another consumer's claim. */
   #expire(): void {
     const { plan } = this.#client;
     if (this.#pending !== undefined && plan.includes(this.#pending)) plan.splice(plan.indexOf(this.#pending), 1);

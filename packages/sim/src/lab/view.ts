@@ -37,7 +37,9 @@ export interface ViewOptions {
   readonly showsAll?: boolean;
   /** Id of the packet to show in detail. Default: the newest visible packet. */
   readonly inspected?: number | undefined;
-  /** If the run begins with these statements, their packets are hidden once they have run. Default: none. */
+  /**
+   * Scenario statements that prepare a lesson. If the run begins with them, their packets are hidden. Default: none.
+   */
   readonly setup?: string | undefined;
 }
 

@@ -100,7 +100,11 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Featur
     const expected = performed(model, request, txn, features);
     if (expected === found) continue;
     const facts = `transaction ${hex(zxid)} is "${found}"; ${request.client.user} requested ${describeRequest(request.asked.question)}`;
-    ghost.fail(36, 'requests', `${facts}; the model expects "${expected}"`);
+    ghost.fail(
+      36,
+      'requests',
+      `a logged transaction differs from its request: ${facts}; the model expects "${expected}"`,
+    );
     break;
   }
   return model;

@@ -85,7 +85,9 @@ function removeSubtree(model: TreeModel, top: string, limit: number, { user }: A
   return [...paths.map((path) => `delete ${path}`), `check ${top}`];
 }
 
-/** The entries of a readable node's list at `zxid`, as in `Reply.children`. Undefined if a child forbids the list. */
+/**
+ * The expected result of a Keeper list request at `zxid`, as in `Reply.children`. Undefined if a child's ACL denies it.
+ */
 export function listEntries(model: TreeModel, user: string, { path, list }: Read, zxid: number): string[] | undefined {
   const entries: string[] = [];
   const { filter = 'all', withData = false } = list ?? {};

@@ -159,7 +159,7 @@ export class ModelClient extends ClientSession {
     else this.#send();
   }
 
-  /** The server closes the connection after this reply. */
+  /** Handles an Unimplemented reply to a ClickHouse Keeper operation, after which the server closes the connection. */
   #keeperRefused(): void {
     const { knobs, auditor } = this.world;
     auditor.ghost.mark("a leader lacks Keeper's extensions");

@@ -61,7 +61,7 @@ export interface Read {
   readonly kind: 'get' | 'exists' | 'children';
   readonly path: string;
   readonly watch: boolean;
-  /** Makes `children` one of Keeper's lists. */
+  /** Turns a `children` read into ClickHouse Keeper's filtered list, optionally with the children's data. */
   readonly list?: { readonly filter: keyof typeof keeper.listFilters; readonly withData: boolean };
 }
 

@@ -11,7 +11,7 @@ import type { Stage } from './stage.ts';
 const word = '[a-z][a-z0-9]*';
 const free: readonly RecipeState[] = ['idle', 'expired', 'failed'];
 
-/** The command `VERB by s`, which needs a client in one of the states `from`, and the nodes `parents`. */
+/** Defines the scenario command `VERB by CLIENT`. The client must be in a state in `from`, and `parents` must exist. */
 function command(
   verb: Parameters<RecipeClient['begin']>[0],
   description: string,

@@ -135,7 +135,8 @@ class ScenarioRun {
       this.booted?.(this.#stage);
       return;
     }
-    if (this.#stage === undefined) throw new ScenarioError(line, `"${text}" before "boot"`);
+    if (this.#stage === undefined)
+      throw new ScenarioError(line, `"${text}" before "boot": a scenario must boot its servers first`);
     this.#stage.transcript.statement(text);
     const { command, words } = commandOf(text, line);
     try {

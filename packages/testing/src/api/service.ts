@@ -75,7 +75,7 @@ export abstract class TestService implements AsyncDisposable {
 
   /** After `close` the clock has stopped, so a new client would hang. */
   #refuseWhenClosed(): void {
-    if (this.#disposed !== undefined) throw new Error('the server is closed');
+    if (this.#disposed !== undefined) throw new Error('the test server is closed');
   }
 
   /** Expires a session at once. Its ephemeral nodes are deleted, and its client learns of it when it reconnects. */

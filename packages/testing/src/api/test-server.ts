@@ -138,7 +138,7 @@ export class TestServer extends TestService {
   /** @internal */
   protected get engine(): Engine {
     const { engine } = this.#server;
-    if (engine === undefined) throw new Error('the server is down');
+    if (engine === undefined) throw new Error('the test server is down');
     return engine;
   }
 }

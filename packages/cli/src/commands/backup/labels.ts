@@ -1,4 +1,5 @@
-// Copies the labels of clients into a backup, and looks them up in a backup or on running servers.
+// Copies the client labels (name, address, identities) into a backup, and looks them up in a backup or on running
+// servers.
 
 import type { LogRecord } from '@corral/core';
 import { LabelIndex, labelBlockOf, parseLabels } from '@corral/server';
@@ -11,7 +12,9 @@ import type { Store } from './store.ts';
 
 const stemOf = ({ id }: Chain, block: number): string => `${id}/clients.${block.toString(16)}`;
 
-/** Stores the labels for the next segment of a chain, which holds `records`. Returns the keys that it wrote. */
+/**
+ * Backs up the client labels (who wrote) for `records`, a chain's next log segment. Returns the object keys written.
+ */
 export async function copyLabels(
   server: Source,
   store: Store,
@@ -19,7 +22,7 @@ export async function copyLabels(
   records: readonly LogRecord[],
 ): Promise<string[]> {
   const keys: string[] = [];
-  // The first segment also needs the labels that were recorded before the snapshot.
+  // A backup chain's first log segment also needs the client labels (who wrote) from before its snapshot.
   const from = chain.segments.length === 0 ? 0 : records[0].zxid;
   for (const block of new Set(records.map(({ zxid }) => labelBlockOf(zxid)))) {
     const text = await readLabels(server, Math.max(block, from));
@@ -36,7 +39,7 @@ export const labelsInBackup = (store: Store, chains: readonly Chain[]): ClientLa
     return parseLabels(Buffer.concat(parts).toString());
   });
 
-/** Merges the labels of all servers, because members under an Apache leader know only their own clients. */
+/** Merges the client labels (who wrote) of all servers: under an Apache leader, each knows only its own clients. */
 export const labelsOnServers = (servers: readonly Source[]): ClientLabels =>
   new LabelIndex(async (block) => {
     const texts = await Promise.all(servers.map((server) => readLabels(server, block).catch(() => '')));

@@ -80,11 +80,11 @@ export async function readPage(server: Source, after?: Zxid): Promise<Page> {
   return { source, time, ttlNodes, reach, isLeader, lastZxid: zxidIn(headers, server), anchor, records, bytes };
 }
 
-/** Fetches the client labels from zxid `from` to the end of its block. Throws SourceFailed. */
+/** Fetches the client labels (who wrote) from zxid `from` to the end of that label file. Throws SourceFailed. */
 export async function readLabels(server: Source, from: number): Promise<string> {
   const { headers, body } = await request(server, `txn_log?labels=true&after=${formatZxid(from)}`, server.timeoutMs);
   const bytes = await bounded(body);
-  // An older release ignores the parameter, and sends its log.
+  // A server of an older release ignores the request for client labels, and sends its transaction log instead.
   return bytes !== undefined && headers.has('labels') ? Buffer.from(bytes).toString() : '';
 }
 

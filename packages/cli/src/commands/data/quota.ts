@@ -62,7 +62,8 @@ export function registerQuota(program: Command, context: Context): void {
 const noQuota = (path: string): CodedError => new CodedError('NoNode', `${path} has no quota`);
 
 function changeOf({ nodes, bytes, hard }: QuotaFlags): Partial<Quota> {
-  if (nodes === undefined && bytes === undefined) throw new UsageError('give --nodes, --bytes, or both');
+  if (nodes === undefined && bytes === undefined)
+    throw new UsageError('a quota needs a limit: give --nodes, --bytes, or both');
   return {
     ...(nodes === undefined ? {} : { [hard === true ? 'countHardLimit' : 'count']: BigInt(parseCount(nodes)) }),
     ...(bytes === undefined ? {} : { [hard === true ? 'byteHardLimit' : 'bytes']: BigInt(parseBytes(bytes)) }),

@@ -31,7 +31,8 @@ export async function startPersistent(options: Options, context: Context): Promi
   // Wait for a leader, but continue after the timeout, so that the user can repair and restart a server.
   const deadline = performance.now() + electionMs;
   while (performance.now() < deadline && !context.interrupted().aborted) {
-    if (members.every(({ role }) => role === 'stopped')) throw new Error('no server could be started');
+    if (members.every(({ role }) => role === 'stopped'))
+      throw new Error('no server of the local ensemble could be started');
     if (members.every(({ role }) => role !== 'looking')) break;
     await sleep(50);
   }

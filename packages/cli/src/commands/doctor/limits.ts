@@ -1,4 +1,4 @@
-// The findings of `corral doctor` about the reach of the history, and about sequence counters that near their overflow.
+// Findings of `corral doctor`: how far back snapshots and logs reach, and sequence counters close to overflow.
 
 import type { Stat } from '@corral/client';
 import { counted } from '@corral/protocol';
@@ -8,7 +8,7 @@ type Finding = ReturnType<typeof findings>[number];
 
 const sequenceWarningPercent = 80;
 
-/** The warning for a node, if any. A Stat's cversion also counts deletes, and wraps around before the counter does. */
+/** Warns if a node's sequence counter nears overflow. Stat.cversion also counts deletes, so it wraps around earlier. */
 export const sequenceFindings = (
   path: string,
   { cversion, numChildren }: Pick<Stat, 'cversion' | 'numChildren'>,
@@ -21,7 +21,7 @@ function sequenceWarning(node: string, percent: number): Finding[] {
   return [{ level: 'warning', text, advice }];
 }
 
-/** `sequences` are the warnings from a walk of the tree. The servers' metric also covers the nodes that it missed. */
+/** `sequences`: sequence overflow warnings from a tree walk. The servers' metric covers nodes that the walk missed. */
 export function limitFindings(metrics: LiveFacts['metrics'], sequences: readonly Finding[] = []): Finding[] {
   const valuesOf = (name: string): number[] =>
     [...(metrics?.values() ?? [])].map((values) => values[name] ?? NaN).filter(Number.isFinite);

@@ -1,4 +1,4 @@
-// Reads one history of a backup as an archive.
+// Opens one ensemble's snapshots and logs in a backup, as the source of a log replay.
 
 import { ProtocolError } from '@corral/protocol';
 import type { Archive } from '@corral/server/history';
@@ -22,7 +22,7 @@ export async function openBackup(location: string, history: string | undefined, 
   if (history === undefined ? ids.length > 1 : !ids.includes(history))
     throw new UsageError(`choose one of the backup's histories with --history: ${ids.join(', ')}`);
   const chains = chainsOf(catalog.chains, history ?? ids[0]);
-  // Count the segments behind a lost one, so that a replay reports the gap instead of ending early.
+  // Count the log segments after a missing one, so that a replay reports the gap instead of ending early.
   const ends = chains.flatMap((chain) => [endOf(chain), ...chain.spare.map(({ to }) => to)]);
   const archive: Archive = {
     snapshots: chains.map((chain) => ({

@@ -18,7 +18,7 @@ export interface HistoryFlags extends SourceFlags {
 }
 
 const causeNotes = { request: '', sessionEnd: '  (the session ended)', restore: '  (undo or restore)' } as const;
-/** Limit on the characters of the formats that are printed as one document. */
+/** Maximum characters of output in the formats that are buffered and printed as one document, such as JSON. */
 const documentMax = 128 << 20;
 
 export const gapText = ({ after, upTo, reason }: Gap): string =>

@@ -19,7 +19,7 @@ const smallBytes = 3000;
 
 export async function readLive(task: Task, { targets, prunes }: Goal): Promise<LiveNodes> {
   const { client, call } = task;
-  // A follower must show every change that the leader has committed.
+  // Sync first, so that reads from a follower see every change that the leader has committed.
   await client.sync('/', call);
   const sizes = new Map<string, number>();
   for (const [path, { node }] of targets)
@@ -30,7 +30,7 @@ export async function readLive(task: Task, { targets, prunes }: Goal): Promise<L
   const read = async ([path]: [string, number]) => {
     const { node, only } = targets.get(path) ?? {};
     const reading = readNode(task, path).catch((error: unknown) => {
-      // Of an ancestor, only its existence matters.
+      // Ignore NoAuth on an ancestor of the restored nodes: only its existence matters.
       if (node && (only === 'existence' || only === 'nothing') && hasCode(error, 'NoAuth')) return node;
       throw error;
     });

@@ -36,7 +36,7 @@ export function addSourceOptions(command: Command): Command {
 export const addAtOptions = (command: Command): Command =>
   addSourceOptions(command.addOption(momentOption('--at', 'read the state of a past moment')));
 
-/** Throws if a source is named without a moment: the command would read the live tree instead. */
+/** Throws if --admin, --data-dir or --backup is given without a past zxid or time: the live tree would be read. */
 export function refuseSource({ admin, dataDir, dataLogDir, backup, history }: SourceFlags, needed: string): void {
   if ((admin ?? dataDir ?? dataLogDir ?? backup ?? history) !== undefined)
     throw new UsageError(`--admin, --data-dir and --backup name a source of history, so they need ${needed}`);

@@ -69,7 +69,7 @@ async function open({ flags, globals, context }: Invocation): Promise<Omit<Histo
   return { archive: await directoryArchive({ snapDir, logDir }, memoryMax), labels: labelsInDirectory(snapDir) };
 }
 
-/** Accepts a dataDir, and also its version-2. */
+/** Returns the directory with the data files. `dir` may be a dataDir, or its version-2 subdirectory. */
 const filesDirOf = async (dir: string): Promise<string> =>
   (await readdir(dir)).includes('version-2') ? join(dir, 'version-2') : dir;
 

@@ -37,7 +37,7 @@ export const changeJson = ({ op, before, after }: Step, path: string) => ({
 
 const aclText = ({ acl }: NodeState): string => clientAcl(acl).map(aclEntryText).join(',');
 
-/** A heading and the differences below it. */
+/** Formats one change of a node: a heading line, then the differences. */
 export function changeLines({ op, before, after }: Step, path: string, colors: Colors): string[] {
   if (op === 'advanceSequence') return [`  advance the sequence counter of ${path} to ${after!.sequence}`];
   const { kind } = after ?? before!;

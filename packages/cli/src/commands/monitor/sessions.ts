@@ -34,7 +34,7 @@ export function registerSessions(program: Command, context: Context): void {
   examples(command, 'sessions', 'sessions --admin zk1:8080 -o json');
 }
 
-/** Asks only Corral servers, because Apache logs a warning for an unknown word. */
+/** Fetches client names from Corral servers only, because Apache logs a warning for an unknown four-letter word. */
 async function namesBySession(
   { target, timeout }: GlobalOptions,
   servers: readonly string[],

@@ -67,7 +67,8 @@ export function registerTop(program: Command, context: Context): void {
 }
 
 function failIfDown(rows: readonly Row[]): void {
-  if (rows.every(({ role }) => role === 'unreachable')) throw new CodedError('ConnectFailed', 'no server answers');
+  if (rows.every(({ role }) => role === 'unreachable'))
+    throw new CodedError('ConnectFailed', 'no server answers; check the addresses in --server');
 }
 
 const clearScreen = `${control('[H')}${control('[2J')}`;

@@ -56,7 +56,7 @@ export function registerAcl(program: Command, context: Context): void {
     )
     .action(async (user: string, { passwordEnv, algorithm }: HashFlags, command: Command) => {
       if (passwordEnv !== undefined && user.includes(':'))
-        throw new UsageError('with --password-env, give only the user');
+        throw new UsageError('with --password-env, give only the user name, not user:password');
       const login = passwordEnv === undefined ? user : `${user}:${passwordIn(context, passwordEnv)}`;
       const hash = algorithm === undefined ? undefined : await hashOf(algorithm);
       const value = { scheme: 'digest', id: digestId(login, hash) };

@@ -127,7 +127,7 @@ function linkedScenario(link: string): string | undefined {
   if (writes > labLimits.moments)
     throw new Error(`the link has ${writes} writes, but a run has at most ${labLimits.moments} events; use a file`);
   const problem = new Player().load(scenario);
-  if (problem !== undefined) throw new Error(`cannot load the link: ${problem}`);
+  if (problem !== undefined) throw new Error(`cannot load the scenario in the link: ${problem}`);
   return `# A link of the explorer.\n${scenario}`;
 }
 

@@ -15,7 +15,7 @@ export interface LinkOptions {
   readonly sessionTimeout: number;
   readonly readOnly: boolean;
   readonly tls: ClientOptions['tls'];
-  /** The login of the JAAS file, for every server. */
+  /** The Kerberos login from the JAAS file, used for every server that the shell connects to. */
   readonly kerberos?: Target['kerberos'];
   /** Reports why a Kerberos login has failed; zkCli's events have no place for a reason. */
   readonly warn?: (message: string) => void;

@@ -18,7 +18,7 @@ export function ChangeDiff({ change: { op, before, after } }: { readonly change:
   if (op === 'advanceSequence') return null;
   if (op === 'setAcl' && before && after) return <TextDiff before={aclLines(before.acl)} after={aclLines(after.acl)} />;
   const values = op === 'create' ? [after] : op === 'delete' ? [before] : [before, after];
-  // A hidden value must not be drawn as an empty one.
+  // Show a note instead of a diff if a value is masked or unreadable, because it would look empty.
   if (!values.every((value): value is PastValue => value !== null && !value.masked))
     return <p class="muted">{t.hidden}</p>;
   if (values.every(({ bytes }) => bytes === 0)) return null;

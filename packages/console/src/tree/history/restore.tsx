@@ -27,12 +27,12 @@ export function RestoreDialog({ target, onClose }: { readonly target: Target; re
     try {
       await api('POST /history/restore', { body: { ...target, at, plan: id } });
     } catch (error) {
-      // The new plan shows the conflicting change, or the steps that remain.
+      // The restore failed: reload its plan, to show the conflicting change or the steps that remain.
       plan.reload();
       throw error;
     }
     go(link('tree', { path: target.path }));
-    // Wait until the History tab is gone, because each of its requests replays the log.
+    // Reload only after the History tab has closed, because each of its requests makes the server replay its log.
     setTimeout(reloadAll);
   };
   return (

@@ -62,7 +62,7 @@ export class ReferenceTree implements RecoveryTarget {
   node(node: SnapshotNode): void {
     const path = decodeText(node.bytes, node.pathStart, node.pathEnd);
     const acl = node.aclId === -1 ? open : this.#acls.get(node.aclId);
-    if (acl === undefined) throw new ProtocolError(`no ACL ${node.aclId}`);
+    if (acl === undefined) throw new ProtocolError(`the reference tree has no ACL ${node.aclId}`);
     const data = node.dataLength < 0 ? null : node.dataBytes.slice(node.dataStart, node.dataStart + node.dataLength);
     const owner = (BigInt(node.ownerHigh) << 32n) | BigInt(node.ownerLow >>> 0);
     const { czxid, mzxid, ctime, mtime, version, cversion, aversion, pzxid } = node;
@@ -205,7 +205,7 @@ export class ReferenceTree implements RecoveryTarget {
 
   #get(path: string): ReferenceNode {
     const node = this.nodes.get(path);
-    if (node === undefined) throw new ProtocolError(`no node ${path}`);
+    if (node === undefined) throw new ProtocolError(`the reference tree has no node ${path}`);
     return node;
   }
 

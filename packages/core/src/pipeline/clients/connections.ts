@@ -79,7 +79,7 @@ export class Connections {
 
   saslAnswered({ request, step }: Of<'saslAnswered'>): void {
     const connection = this.#byId.get(request.connection.id);
-    // The id may belong to another client by now.
+    // Drop the SASL result if its connection has closed: the connection id may have been reused.
     if (connection !== request.connection || !connection.isOpen) return;
     connection.isAuthenticating = false;
     answerSasl(this.#ctx, connection, request.xid, step);

@@ -73,7 +73,7 @@ export class Sessions {
     else this.#reattach(connection, request.sessionId as SessionId, request.passwd, timeoutMs);
   }
 
-  /** Replies with protocol version 0, which ClickHouse reports as the cause, and closes the connection. */
+  /** Refuses an unsupported ClickHouse handshake: replies with protocol version 0, which ClickHouse reports. */
   #refuseVariant(connection: Connection, setting: string): void {
     this.#ctx.host.probe?.refused?.(connection.address, 'keeperHandshake', { setting });
     replyToHandshake(this.#ctx, connection, false);

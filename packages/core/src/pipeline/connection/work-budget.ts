@@ -58,18 +58,18 @@ export class WorkBudget {
   /** Work units used in the current event loop turn. */
   spent = 0;
 
-  /** `askForTurn` requests the `turn` input, which resets the budget. */
+  /** `askForTurn` schedules a new event loop turn, in which the work budget is reset. */
   constructor(askForTurn: () => void) {
     this.#askForTurn = askForTurn;
   }
 
   spend(units: number): void {
     this.spent += units;
-    // Request a budget reset only once half is used, because an extra event loop turn has a cost too.
+    // A new event loop turn resets `spent`. Scheduling one costs time, so wait until half of the work limit is used.
     if (this.spent >= unitsPerTurn / 2) this.ask();
   }
 
-  /** Asks the host for a new event loop turn, which resets the budget. Asks at most once per turn. */
+  /** Asks for a new event loop turn, which resets the work budget. Asks at most once per turn. */
   ask(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;

@@ -3,7 +3,7 @@
 import { keeper } from '@corral/protocol';
 import type { Infer, JuteReader, records } from '@corral/protocol';
 
-/** With `pass_opentelemetry_tracing_context`. */
+/** The protocol version that ClickHouse sends if its setting `pass_opentelemetry_tracing_context` is on. */
 const tracingVersion = 12;
 
 /** Reads a ConnectRequest. For an unsupported variant, returns the name of the ClickHouse setting that selects it. */

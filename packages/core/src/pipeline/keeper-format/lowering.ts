@@ -11,7 +11,7 @@ import type { SingleTxn } from '../../log/txn.ts';
  */
 export const keeperMulti = 0x6b6d;
 
-/** The part that each write logs for a change. */
+/** The kind of transaction that a write logs when it changes the tree, by opcode. */
 const changes = new Map<number, SingleTxn['kind']>([
   [opcodes.createIfNotExists, 'create'],
   [opcodes.removeRecursive, 'delete'],
@@ -23,7 +23,7 @@ const { checkNotExists: firstWrite, tryRemove: lastWrite, removeRecursive } = op
 export const isKeeperWrite = (opcode: number): boolean =>
   opcode >= firstWrite && (opcode <= lastWrite || opcode === keeperMulti);
 
-/** The opcode that the client sent. */
+/** Maps the server-internal opcode `keeperMulti` back to the `multi` that the client sent. */
 export const clientOpcode = (opcode: number): number => (opcode === keeperMulti ? opcodes.multi : opcode);
 
 /** False if more parts of the transaction belong to the same requested operation. */

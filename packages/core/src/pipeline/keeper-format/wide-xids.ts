@@ -4,11 +4,11 @@
 import { intAt, opcodes, traceContext, xids } from '@corral/protocol';
 import type { JuteReader, JuteWriter } from '@corral/protocol';
 
-/** Higher xids would mark a write as traced. */
+/** The highest 32-bit xid that may stand in for a 64-bit one. Higher xids are reserved for traced writes. */
 const aliasMax = traceContext.firstXid - 1;
 
 export class WideXids {
-  /** Xids of the unanswered requests, by alias. */
+  /** The 64-bit xids of unanswered requests, keyed by the 32-bit xid that stands in for each. */
   readonly #originals = new Map<number, bigint>();
   #lastAlias = 0;
 
@@ -16,7 +16,7 @@ export class WideXids {
   narrow(request: JuteReader, to: JuteWriter): void {
     const xid = request.long();
     const opcode = request.int();
-    // The reply to a ping has a fixed xid, and would never release an alias.
+    // A ping gets no 32-bit alias: its reply has a fixed xid, so the alias would never be released.
     to.int(opcode === opcodes.ping ? xids.ping : this.#alias(xid));
     to.int(opcode);
     to.rawFrom(request.bytes, request.at, request.end);

@@ -60,7 +60,7 @@ const statScratch = new JuteWriter(records.statBytes);
 function pendingStat({ tree }: Context, node: PendingNode): Stat {
   const { index, createdBy, writtenBy, childrenBy, version, aversion, dataLength } = node;
   statScratch.clear();
-  // A new node has no index. The root stands in for it, and all of its fields are overwritten.
+  // A node whose create is in flight is not in the tree yet: start from the root's Stat, and overwrite every field.
   tree.writeStat(Math.max(0, index), statScratch);
   return {
     ...records.statRecord.read(new JuteReader(statScratch.view())),

@@ -34,7 +34,7 @@ export interface Read {
 export function decodeRead(opcode: number, body: JuteReader): Read {
   const mayBeVirtual = startsWithKeeperPath(body);
   const path = body.text();
-  if (path === null) throw new ProtocolError('a read has no path');
+  if (path === null) throw new ProtocolError(`the read request with opcode ${opcode} has no path`);
   const watch = opcode !== opcodes.getACL && body.bool();
   const hasOptions = opcode === opcodes.listWithData;
   const filter = hasOptions || opcode === opcodes.filteredList ? body.byte() : listFilters.all;
@@ -93,7 +93,7 @@ const virtualFields: Fields<VirtualNode> = {
   data: (out, { data }) => out.buffer(data),
 };
 
-/** Any client may read a virtual node: ClickHouse drops a connection on which it cannot. */
+/** Writes the result of reading a /keeper node. No ACL applies, because ClickHouse disconnects if this read fails. */
 export function writeVirtual(out: JuteWriter, read: Read, node: VirtualNode): void {
   makeRoom(out, node.data.length);
   if (read.opcode === opcodes.getACL) writeAcls(out, [{ ...openAcl[0], perms: perms.read }]);

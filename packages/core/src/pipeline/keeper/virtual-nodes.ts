@@ -6,7 +6,7 @@ import type { Context } from '../context/context.ts';
 
 const readFeatures = ['filteredList', 'multiRead', 'multiWatches', 'listWithData', 'maxRequestSize'] as const;
 const writeFeatures = ['checkNotExists', 'createIfNotExists', 'removeRecursive', 'checkStat', 'tryRemove'] as const;
-/** For clients that predate the feature flags: filteredList and multiRead. */
+/** The Keeper API version, for clients that predate feature flags. 2 means filteredList and multiRead. */
 const apiVersion = '2';
 
 export interface VirtualNode {
@@ -19,7 +19,7 @@ export class VirtualNodes {
   readonly #ctx: Context;
   readonly #root: VirtualNode;
 
-  /** Writes are advertised only if the leader accepts them. */
+  /** The feature flags list Keeper's write operations only if the leader accepts them (`acceptsWrites`). */
   constructor(ctx: Context, acceptsWrites: boolean) {
     const { paths } = keeper;
     const leaf = (path: string, data: Uint8Array): VirtualNode => ({ path, data, children: [] });
@@ -32,7 +32,9 @@ export class VirtualNodes {
     this.#root = { path: paths.root, data: new Uint8Array(0), children };
   }
 
-  /** Looks up /keeper or a path below it. `stored`: look in the tree, where an application has its own /keeper. */
+  /**
+   * Looks up /keeper or a path below it. Returns `stored` if the real tree has a /keeper, which must be read instead.
+   */
   find(path: string): VirtualNode | 'missing' | 'stored' {
     const root = this.#root;
     const leaf = root.children.find((child) => child.path === path);

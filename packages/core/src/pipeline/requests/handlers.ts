@@ -19,7 +19,7 @@ export type Handler =
 
 export const read = (run: ReadHandler): Handler => ({ kind: 'read', run });
 const write: Handler = { kind: 'write' };
-/** Refused, unless keeper/handlers.ts replaces it. */
+/** The handler of ClickHouse Keeper's operations while keeper.extensions is off: they are refused. */
 const keeper: Handler = { kind: 'keeper' };
 
 const handlers: { readonly [N in OpName]: Handler } = {

@@ -44,7 +44,8 @@ export class LearnerRequests {
 
   /** Handles a client request that a learner has forwarded. `broadcast` is undefined during discovery. */
   request(learner: LearnerProgress, { data, authinfo }: QuorumPacket, broadcast: Broadcast | undefined): void {
-    if (learner.state !== 'serving' || broadcast === undefined) throw new ProtocolError('REQUEST before UPTODATE');
+    if (learner.state !== 'serving' || broadcast === undefined)
+      throw new ProtocolError('a learner sent REQUEST before UPTODATE');
     const request = readRequest(data);
     const { app } = this.#parts;
     if (request.opcode !== opcodes.sync) return app.request(learner.sid, request, authinfo);
@@ -67,7 +68,7 @@ export class LearnerRequests {
     });
   }
 
-  /** Passes the labels of a learner's clients to the host. */
+  /** Receives the names, addresses and identities ("labels") of a learner's clients, for the server to store. */
   labels({ sid, state }: LearnerProgress, packet: QuorumPacket): void {
     if (state === 'serving') receiveLabels(this.#parts.known, sid, packet);
   }

@@ -118,7 +118,7 @@ export class Synchronization {
 
   /** Handles NEWLEADER. Calls `entered` once the history and currentEpoch are durable. */
   newLeader({ zxid, data }: QuorumPacket, epoch: Epoch, entered: () => void): void {
-    if (this.kind === 'none') throw new ProtocolError('NEWLEADER before DIFF, TRUNC or SNAP');
+    if (this.kind === 'none') throw new ProtocolError('the leader sent NEWLEADER before DIFF, TRUNC or SNAP');
     if (epochOf(zxid) !== epoch)
       throw new ProtocolError(`NEWLEADER has epoch ${epochOf(zxid)}, but LEADERINFO announced ${epoch}`);
     this.isLeaderRejected = !this.#hasRoster && this.#parts.app.hasAccessRules;

@@ -3,7 +3,7 @@
 const bodyBytesMax = 16384;
 const example = 'such as {"percentage": 25}';
 
-/** Returns the percentage, or an error message. */
+/** Returns the percentage of connections to close, or an error message. */
 export async function readPercentage(body: AsyncIterable<Uint8Array> | undefined): Promise<number | string> {
   let request: { readonly percentage?: unknown } | null;
   try {

@@ -169,7 +169,7 @@ export class Api {
   }
 }
 
-const callerGone = new ProblemError('Unavailable', 'the caller disconnected');
+const callerGone = new ProblemError('Unavailable', 'the HTTP client disconnected before the response');
 
 /** GET routes also accept HEAD, except streams: starting one sets watches or takes a snapshot. */
 const allowsHead = (name: RouteName): boolean =>

@@ -16,20 +16,20 @@ interface Waiting {
 }
 
 export class ClientLogins {
-  /** Passes a result to the core. It is never called during a step of the core. */
+  /** Passes the result of verifying a token to the engine. Never called while the engine is handling another event. */
   answer: (request: DeferredToken, step: DeferredSaslStep) => void = () => undefined;
   readonly #waiting: Waiting[] = [];
   #waitingBytes = 0;
   #inFlight = 0;
 
-  /** An exchange whose first token selects the mechanism. */
+  /** Returns the server's side of a SASL login. The client's first token selects Kerberos or DIGEST-MD5. */
   acceptor(accept: KerberosAcceptor, digest: SaslAcceptor | undefined): SaslAcceptor {
     let isKerberos: boolean | undefined;
     const defer = (token: Uint8Array, request: DeferredToken): boolean => {
       const isFirst = isKerberos === undefined;
       isKerberos ??= digest === undefined || startsKerberos(token);
       if (!isKerberos) return false;
-      // One byte over the limit is enough to be refused.
+      // Copy at most one byte more than the size limit: that is enough for an oversized token to be refused.
       this.#add({ request, accept, token: new Uint8Array(token.subarray(0, gssapiTokenBytesMax + 1)) }, isFirst);
       return true;
     };

@@ -15,7 +15,7 @@ type Verdict = 'allowed' | 'denied' | 'unknown';
 
 /** Limit on the total length of the paths whose ACL a stream remembers. */
 const trackedCharactersMax = 1 << 20;
-/** Added to the length of each remembered path, so that short ones are limited too. */
+/** Added to the length of each path whose ACL is remembered, so that the limit also bounds many short paths. */
 const overhead = 64;
 
 export class ReaderAccess {
@@ -34,7 +34,7 @@ export class ReaderAccess {
     this.#root = root;
   }
 
-  /** Reads the current permissions. Call it after reading a page. Returns false if the root is not readable now. */
+  /** Reloads the caller's permissions after each read of the log. False if the stream's root node is now unreadable. */
   refresh(): boolean {
     const { host, caller, facts } = this.#call;
     this.#view = host.engine.inspect();

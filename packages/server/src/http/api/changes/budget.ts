@@ -5,9 +5,11 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Steps } from '../../../util/scans.ts';
 
-/** The share of the work that is charged. Garbage collection and system calls add about half as much. */
+/**
+ * The fraction of event loop time that change streams may use. Garbage collection and system calls add half as much.
+ */
 const share = 0.12;
-/** The event loop utilization, while the streams rest, above which a server is busy. */
+/** A server counts as busy if its event loop utilization exceeds this while the change streams are paused. */
 const busyAbove = 0.5;
 const restMs = { min: 2, step: 20, max: 1000 };
 /** Estimated rate at which bytes are checked, copied or sent. */
@@ -15,11 +17,11 @@ const bytesPerMs = 1 << 20;
 
 export class StreamBudget {
   #spentMs = 0;
-  /** A moving average, because a saturated server also waits for its disk at times. */
+  /** Event loop utilization, as a moving average, because a saturated server also waits for its disk at times. */
   #utilization = 0;
   #since = performance.now();
 
-  /** Runs `steps`, and charges their time. */
+  /** Runs `steps`, and counts their duration against the change streams' share of the event loop. */
   *charged<T>(steps: Steps<T>): Steps<T> {
     for (;;) {
       const began = performance.now();
@@ -34,7 +36,7 @@ export class StreamBudget {
     this.#spentMs += bytes / bytesPerMs;
   }
 
-  /** Waits until the streams are within their share, or the server has time to spare. */
+  /** Waits until the change streams are within their share of the event loop, or the server has time to spare. */
   async rest(): Promise<void> {
     const leftMs = (): number => this.#since + Math.min(restMs.max, this.#spentMs / share) - performance.now();
     for (let ms = restMs.min; leftMs() > 0; ms = restMs.step) {

@@ -36,7 +36,7 @@ export const progressText = (format: Format, at: Position, isCaughtUp: boolean):
 export const resetText = (format: Format, at: Position, reason: ResetReason): string =>
   eventText(format, 'reset', at, `"reason":"${reason}","detail":"${resets[reason]}"`);
 
-/** It has no event id, so a browser that reconnects gets the same answer instead of skipping the gap. */
+/** Formats a stream's final error. It has no event id, so a reconnecting browser gets it again and skips no gap. */
 export const endingText = (format: Format, ending: Ending): string =>
   format === 'sse' ? `event: ${ending.type}\ndata: ${JSON.stringify(ending)}\n\n` : `${JSON.stringify(ending)}\n`;
 

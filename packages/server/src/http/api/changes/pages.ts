@@ -19,7 +19,7 @@ const pollMs = 50;
 /** A transaction that changed nodes. */
 export interface Entry extends Position {
   readonly changes: readonly NodeChange[];
-  /** Set if `changes` does not tell a reader everything that changed for it. */
+  /** Set if `changes` is incomplete for a reader, who then gets a `reset` event and must read the nodes again. */
   readonly reset: ResetReason | undefined;
 }
 
@@ -28,7 +28,7 @@ export interface Page {
   readonly after: number;
   readonly end: Position;
   readonly entries: readonly Entry[];
-  /** The entries that concern each path that had a stream when the page was read. */
+  /** This page's transactions, grouped by the root paths of the change streams that were open when it was read. */
   readonly byPath: ReadonlyMap<string, readonly Entry[]>;
   /** True if the page ended at the last committed transaction when it was read. */
   readonly isLast: boolean;
@@ -36,10 +36,10 @@ export interface Page {
   readonly rendered: Map<string, Promise<Buffer>>;
 }
 
-/** `retry`: the files or the role of the server changed during the read. */
+/** The result of reading a page of the log. `retry`: the server's files or role changed during the read. */
 type Read = Page | 'retry' | 'lost' | 'foreign';
 
-/** Valid for one tree. A server replaces its tree when it truncates or replaces its log. */
+/** The cache of log pages for change streams. Valid until the server replaces its tree, as after a TRUNC or SNAP. */
 export class Pages {
   readonly budget = new StreamBudget();
   readonly #readers = new Set<{ readonly path: string }>();
@@ -47,12 +47,12 @@ export class Pages {
   #reading: Promise<unknown> = Promise.resolve();
   #tick: Promise<void> | undefined;
 
-  /** Wakes all idle streams together, so that they read the same page. */
+  /** Resolves at the next poll of the log. All idle change streams wake together, so that they share one read. */
   tick(): Promise<void> {
     return (this.#tick ??= sleep(pollMs).then(() => void (this.#tick = undefined)));
   }
 
-  /** The page with the transaction that follows `zxid`. Reads run one at a time, to leave the disk to the log. */
+  /** The log page with the transaction that follows `zxid`. Reads run one at a time, to leave the disk to the log. */
   after(zxid: number, call: Call): Promise<Read> {
     const cached = (): Page | undefined => this.#cached.find(({ after, end }) => after <= zxid && zxid < end.zxid);
     const found = cached();
@@ -65,7 +65,7 @@ export class Pages {
     return read;
   }
 
-  /** Registers a stream until `signal` aborts. */
+  /** Registers a change stream on `path` until `signal` aborts. */
   open(path: string, signal: AbortSignal): void {
     const reader = { path };
     this.#readers.add(reader);
@@ -115,7 +115,7 @@ function* decode(
   return { entries, end: { history: end.history, zxid: end.zxid, time: end.time } };
 }
 
-/** Finds the entries at or below each path in one pass, which costs far less than a pass per stream. */
+/** Groups transactions by the change streams' root paths in one pass, which costs far less than a pass per stream. */
 function* sortByPath(entries: readonly Entry[], paths: readonly string[], pace: Pace): Steps<Page['byPath']> {
   const byPath = new Map(paths.map((path): [string, Entry[]] => [path, []]));
   const lengths = [...new Set(paths.map(({ length }) => length))];

@@ -45,7 +45,7 @@ export async function startOf(text: string, follow: boolean, call: Call): Promis
   if (!host.engine.isServing) throw unavailable;
   const given = parsePosition(text);
   if (given !== undefined && given.history !== host.historyName()) return endingAt(given.zxid, 'foreign', call);
-  // A member may lag behind the leader. That does not matter to a reader that follows from a position which it has.
+  // This member may lag behind the leader. That is harmless if the stream follows from a zxid that it has applied.
   const mayLag = follow && given !== undefined && given.zxid <= lastZxidOf(call);
   if (facts.ensemble() !== undefined && !mayLag) await call.session.call('sync', { path: '/' });
   const zxid = given?.zxid ?? (await zxidOf(text, call));
@@ -92,7 +92,7 @@ async function lastBefore(time: number, call: Call): Promise<number | Ending> {
       return records.findLast((record) => outlineOf(record).time <= time)!.zxid;
   }
   const reach = historyReach(call.host.disk.dirs);
-  // Nothing happened before the snapshot of a new server.
+  // A snapshot at zxid 0 is a new server's empty tree, so it also covers all earlier times.
   if (reach !== undefined && call.host.restoredAt <= reach.zxid && (reach.zxid === 0 || reach.since <= time))
     return reach.zxid;
   const detail = `${new Date(time).toISOString()} is before the retained history, which begins after ${formatZxid(oldest)} (see history.retainHours)`;

@@ -13,9 +13,9 @@ import type { Page, Pages } from './pages.ts';
 import type { Position } from './position.ts';
 import { endingAt } from './start.ts';
 
-/** Intervals of progress events: while the position moves, and while it does not. */
+/** Intervals between progress events: while the stream advances through the log, and while it is idle. */
 const progressMs = { moving: 1000, idle: 5000 };
-/** A reader that does not take a page within this time is disconnected, which frees its place. It can resume. */
+/** A client that reads nothing for this long is disconnected, to free one of the limited streams. It can resume. */
 const stalledMsMax = 60_000;
 const renderingsCached = 4;
 /** Text is encoded in pieces of this length, because long-lived strings slow the garbage collector. */
@@ -24,7 +24,7 @@ const pieceLength = 32_768;
 export interface StreamParts {
   readonly call: Call;
   readonly pages: Pages;
-  /** The tree that `pages` belongs to. */
+  /** The data tree whose transaction log `pages` reads. */
   readonly tree: { readonly lastZxid: number };
   readonly access: ReaderAccess;
   readonly path: string;
@@ -109,7 +109,7 @@ export class ChangeStream {
     });
   }
 
-  /** The events of a page. Consecutive resets become one. */
+  /** Formats a page of the log as stream events. Consecutive `reset` events are merged into one. */
   *#render(entries: Page['entries'], access: ReaderAccess | undefined, pace: Pace): Steps<Buffer> {
     const { call, format } = this.#parts;
     const pieces: Buffer[] = [];

@@ -9,7 +9,7 @@ import { startOf } from '../changes/start.ts';
 import { ChangeStream } from '../changes/stream.ts';
 import type { Call, Handlers } from '../context/call.ts';
 
-/** With the event streams, this leaves a quarter of the admin server's connections for probes and metrics. */
+/** Most open change streams. With the console's event streams, a quarter of the admin connections stays for probes. */
 const streamsMax = 32;
 const streamsPerCallerMax = 24;
 

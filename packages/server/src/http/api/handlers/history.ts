@@ -16,7 +16,7 @@ export function historyHandlers() {
   let backupAt = -Infinity;
   return {
     'GET /txns': ({ query }, call) => {
-      // Also require `read`: a caller without an enforced auth scheme may inspect the server, but must see no data.
+      // Transactions contain node data, so the caller needs permission to read znodes, not only to inspect the server.
       const refusal = refusalFor(call.caller, 'read');
       if (refusal !== undefined) throw refusal;
       return txnsPage(query, call);

@@ -27,7 +27,7 @@ export async function autopsyOf(id: string, call: Call): Promise<Autopsy> {
 
 function parsePage(json: unknown): SessionPage {
   const { data: page } = routes['GET /sessions'].response.safeParse(json);
-  if (page === undefined) throw new Error('the response is not a list of sessions');
+  if (page === undefined) throw new Error("the member's response is not a list of sessions");
   return page;
 }
 

@@ -29,7 +29,7 @@ export class PastAccess {
   readonly seesName = (path: string, past: PastTree): boolean =>
     ancestorsOf(path).every((ancestor) => this.mayRead(ancestor, past));
 
-  /** `acl` defaults to that of the node in the replayed tree. */
+  /** True if the caller may read a node's past value. `acl` defaults to the node's ACL in the replayed tree. */
   mayRead(path: string, { tree, rules }: PastTree, acl = aclAt(tree, path)): boolean {
     // Past access rules contain password hashes, and their path is unprotected once they are deleted.
     if (path === accessPath) return false;

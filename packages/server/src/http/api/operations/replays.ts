@@ -57,7 +57,7 @@ async function archiveOf({ host, facts, signal }: Call): Promise<Archive> {
   });
 }
 
-/** Ages count back from the end of the archive. */
+/** Parses a zxid or time. An age such as `10m` counts back from the end of the recorded history. */
 export function momentIn({ lastTime }: Archive, text: string): Moment {
   const moment = parseMoment(text, lastTime);
   if (moment !== undefined) return moment;

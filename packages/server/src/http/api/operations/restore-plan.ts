@@ -19,11 +19,11 @@ import type { Call } from '../context/call.ts';
 import { PastAccess } from './past-access.ts';
 import { momentIn } from './replays.ts';
 
-/** Limit on the past subtree, and on the live one. It is lower than for other replays, as a plan is on the heap. */
+/** Memory limit of a restore, for the past and the live subtree each. It is low because the plan is on the JS heap. */
 const memoryMax = 32 << 20;
 const liveNodeBytes = 200;
 const listedMax = 200;
-/** The data of all listed steps together, for each of `before` and `after`. */
+/** Limit on the node data shown in a restore plan: once for all `before` values, and once for all `after` values. */
 const listedBytes = 256 << 10;
 
 const neededPerms = {
@@ -60,7 +60,7 @@ export async function planRestore(
   );
   const live = await liveNodes(goal, access, call);
   const plan = await planOf(goal, live);
-  // The pipeline checks each write again. This check keeps a long restore from stopping halfway.
+  // Check all permissions up front, so that a long restore does not stop halfway. Each write is checked again later.
   const { access: rules } = call.host.engine.inspect();
   await inTurns(plan.steps, ({ op, path }) => {
     const guard = op === 'create' || op === 'delete' ? parentPath(path) : path;
@@ -71,11 +71,11 @@ export async function planRestore(
   return { ...plan, at: goal.at };
 }
 
-/** Reads by path, because node indexes may be reused between turns. The version checks catch concurrent changes. */
+/** Reads the live nodes by path, as node indexes may be reused while it yields. Version checks catch later changes. */
 async function liveNodes({ targets, prunes }: Goal, access: PastAccess, { host }: Call): Promise<LiveNodes> {
   const { tree } = host.engine.inspect();
   const isPruned = (path: string): boolean => prunes !== undefined && isWithin(path, prunes);
-  // The list grows while it is read.
+  // A work list: the loop below appends the children of each node that it visits.
   const paths = prunes === undefined ? [...targets.keys()] : [...ancestorsOf(prunes), prunes];
   const live = new Map<string, NodeState>();
   let bytes = 0;
@@ -87,7 +87,7 @@ async function liveNodes({ targets, prunes }: Goal, access: PastAccess, { host }
     if (!isPruned(path)) return;
     bytes += path.length + (node.data?.length ?? 0) + liveNodeBytes * node.children;
     if (bytes > memoryMax)
-      throw new ProblemError('TooLarge', `the subtree exceeds ${byteText(memoryMax)}; use corral restore`);
+      throw new ProblemError('TooLarge', `the subtree to restore exceeds ${byteText(memoryMax)}; use corral restore`);
     for (let child = tree.firstChild(tree.find(path)); child >= 0; child = tree.nextSibling(child))
       paths.push(tree.path(child));
   });

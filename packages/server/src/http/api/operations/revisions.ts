@@ -31,7 +31,7 @@ const bytesOf = (node: NodeState | undefined): number =>
 class Page {
   readonly #limit: number;
   #bytes = 0;
-  /** Oldest first. */
+  /** The node changes on this page, oldest first. */
   readonly revisions: Numbered[] = [];
   hasOverflowed = false;
 

@@ -73,7 +73,7 @@ export const txnFeed = (path: string, call: Call): Feed<'txn'> => ({
  */
 const firstAfter = (after: number, upTo: number): number => (counterOf(after as Zxid) === 0 ? upTo : after + 1);
 
-/** Like `scan`, with the label of each transaction's client. */
+/** Searches the log like `scan`, and adds the name, address and identities of each transaction's client. */
 async function find(search: Search, call: Call): ReturnType<typeof scan> {
   const found = await scan(search, call);
   const { labels } = call.facts;

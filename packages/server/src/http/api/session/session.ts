@@ -109,7 +109,7 @@ export class Session {
     { path, weight = 0 }: SendOptions = {},
   ): Promise<Reply<JuteReader>> {
     this.#usedAt = performance.now();
-    if (this.#isClosed) throw new ProblemError('Unavailable', 'the session was closed; try again');
+    if (this.#isClosed) throw new ProblemError('Unavailable', 'the HTTP API session was closed; try again');
     if (this.connection === undefined)
       this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined));
     const connection = (await this.#connecting) ?? this.#connection!;

@@ -47,7 +47,7 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   const bytes = await readBytes(request, Number(length), bytesMax, values);
   if (bytes.length === 0) return undefined;
   await pauseIfLarge(bytes.length);
-  if (!isUtf8(bytes)) throw new ProblemError('BadRequest', 'the body is not UTF-8');
+  if (!isUtf8(bytes)) throw new ProblemError('BadRequest', 'the request body is not UTF-8');
   const text = bytes.toString('utf8', bytes.subarray(0, utf8Bom.length).equals(utf8Bom) ? utf8Bom.length : 0);
   // Reject the key __proto__, which validation would silently drop. Inside a string, its quotes would be escaped.
   if (text.includes('__proto__') && /(?<!\\)"__proto__"\s*:/.test(text))
@@ -63,7 +63,10 @@ function parse(text: string): unknown {
     return JSON.parse(text);
   } catch (error) {
     // Report only the position, because the parser's message may quote a password.
-    throw new ProblemError('BadRequest', `the body is not JSON${/ at position \d+/.exec(String(error))?.[0] ?? ''}`);
+    throw new ProblemError(
+      'BadRequest',
+      `the request body is not JSON${/ at position \d+/.exec(String(error))?.[0] ?? ''}`,
+    );
   }
 }
 
@@ -106,7 +109,7 @@ async function readBytes(
     const isMalformed = (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA';
     throw new ProblemError(
       'BadRequest',
-      isMalformed ? 'the body is not UTF-8 or UTF-16' : 'the request body ended before it was complete',
+      isMalformed ? 'the request body is not UTF-8 or UTF-16' : 'the request body ended before it was complete',
     );
   }
   if (bytes > bytesMax) throw tooLarge(`${bytesMax} bytes`);
