@@ -83,6 +83,28 @@ describe('reading the past', () => {
   });
 });
 
+describe('the history of another ensemble', () => {
+  it.each([
+    ['is empty', []],
+    ['has other nodes', ['/x']],
+    ['has the same paths and zxids', ['/a']],
+  ])('changes nothing on a server that %s', async (_, paths) => {
+    const [source, target] = [await scene(), await scene()];
+    await source.zk.create('/a');
+    for (let count = 0; count < 20; count++) await source.zk.set('/a', 'foreign');
+    await source.zk.create('/gone');
+    await source.zk.delete('/gone');
+    for (const path of paths) {
+      await target.zk.create(path);
+      for (let count = 0; count < 30; count++) await target.zk.set(path, 'own');
+    }
+    const before = (await target.plain('ls -R / -o json')).out;
+    for (const line of [`undo ${source.zxid()}`, 'restore /gone', `restore / --at ${source.zxid()}`])
+      expect(await target.plain(`${line} -y ${source.admin}`), line).toMatchObject(failure(6, 'another ensemble'));
+    expect((await target.plain('ls -R / -o json')).out).toBe(before);
+  });
+});
+
 describe('undo', () => {
   it('reverts a multi once, and refuses to undo the undo', async () => {
     const { zk, corral, zxid, text } = await scene();

@@ -51,7 +51,7 @@ export async function pastReader(invocation: Invocation, top: string, depth: num
   };
 }
 
-function statOf(tree: Tree, node: number): Stat {
+export function statOf(tree: Tree, node: number): Stat {
   const writer = new JuteWriter(records.statBytes);
   tree.writeStat(node, writer);
   const { ctime, mtime, ...rest } = records.statRecord.read(new JuteReader(writer.view()));

@@ -25,6 +25,7 @@ import { checkNodeCount } from '../../nodes/capacity.ts';
 import { isWithin } from '../../nodes/subtree.ts';
 import { gapText } from './listing.ts';
 import { checkedBatches, commit, readLive } from './live-tree.ts';
+import { checkSameEnsemble } from './same-ensemble.ts';
 import { Chroot, withHistory } from './source.ts';
 import type { History, Invocation, SourceFlags } from './source.ts';
 import { authorOf, authorText, changeJson, changeLines } from './values.ts';
@@ -88,7 +89,7 @@ function revert(invocation: Reverting, find: (history: History) => Promise<Title
     const goal = await find(history);
     history.hideProgress();
     checkNodeCount('tree', goal.targets.size);
-    const work = (task: Task): Promise<void> => planAndApply(invocation, task, goal);
+    const work = (task: Task): Promise<void> => planAndApply(invocation, task, goal, history);
     // The log has full paths.
     await withClient(invocation.globals, 'one command', (task) =>
       task.client.fullPath('/') === '/' ? work(task) : task.withoutChroot!(work),
@@ -96,10 +97,12 @@ function revert(invocation: Reverting, find: (history: History) => Promise<Title
   });
 }
 
-async function planAndApply(invocation: Reverting, task: Task, goal: TitledGoal): Promise<void> {
+async function planAndApply(invocation: Reverting, task: Task, goal: TitledGoal, history: History): Promise<void> {
   const { flags, globals, context } = invocation;
   const at = formatZxid(goal.at);
   const live = await readLive(task, goal);
+  await checkSameEnsemble(task, history.archive, goal, live);
+  history.hideProgress();
   const plan = await planOf(goal, live, flags.unchangedSince).catch((error: unknown) => {
     if (error instanceof HistoryError && flags.at === undefined)
       error.message += `\ncorral restore PATH --at ${at} overwrites them; corral restore PATH brings back a deleted subtree`;
