@@ -32,6 +32,7 @@ export const reasonsInChinese: Readonly<Record<string, string>> = {
   'no answer within 1 s': '1 秒内没有响应',
   'host not found': '无法解析主机名',
   'no route to host': '主机不可达',
+  'it is not in sync with this leader': '它没有与本 Leader 保持同步',
   'connection reset': '连接被重置',
   'the server is looking for a leader': '正在选主',
   'it runs, but serves no clients: it looks for a leader or is loading': '正在选主或加载数据',

@@ -47,7 +47,7 @@ async function survey(parts: Parts): Promise<ClusterStatus> {
       const endpoint = clientEndpoint(member, members, config.clientPort === undefined ? [] : [config.clientPort]);
       const address = endpoint === null ? member.addresses[0].host : addressText(endpoint);
       const isAsked = endpoint !== null && config.clientPort !== undefined && member.sid !== ensemble.sid;
-      const reported = isAsked ? await askServer(endpoint, askMsMax) : notAsked;
+      const reported = isAsked ? await askServer(endpoint, askMsMax) : unaskedFacts(member, ensemble);
       const facts = reported.kind === 'serving' ? reported : (fromZab(member, parts) ?? reported);
       return { id: member.sid, address, type: member.role, facts };
     }),
@@ -62,6 +62,12 @@ const notAsked: ServerFacts = {
   kind: 'not asked',
   reason: 'no plaintext client port is known for this member; the console of the leader shows all members',
 };
+
+/** A leader knows all of its followers, but an observer may be connected to an observer master instead. */
+const unaskedFacts = ({ role }: Member, { state }: EnsembleStatus): ServerFacts =>
+  state === 'leading' && role === 'participant'
+    ? { kind: 'unreachable', reason: 'it is not in sync with this leader' }
+    : notAsked;
 
 function ownFacts({ facts, host }: Parts): ServerFacts {
   const { serving, reason } = facts.serving();
