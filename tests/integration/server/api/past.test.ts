@@ -80,6 +80,19 @@ describe('the history routes', () => {
     expect([seen.includes('public'), seen.includes('secret')]).toEqual([true, false]);
   });
 
+  it('plan a restore without waiting for queued searches', async () => {
+    await using server = await apiServer(writable);
+    await createAll(await server.wire(), ['/a', '/b', '/c'], 'x'.repeat(500_000));
+    let finished = 0;
+    const search = () => server.http.call('GET /history/deleted', { query: { path: '/' } }).then(() => finished++);
+    const searches = Array.from({ length: 14 }, search);
+    await Promise.race(searches);
+    await server.http.call('GET /history/restore', { query: { path: '/a', at: '0x2' } });
+    const finishedFirst = finished;
+    await Promise.all(searches);
+    expect(finishedFirst).toBeLessThan(searches.length);
+  });
+
   it('reject bad moments, and writes of a caller who may only read', async () => {
     await using server = await apiServer({ 'console.mode': 'read' });
     const problems = ['soon', '0x99', '1d'].map((at) =>

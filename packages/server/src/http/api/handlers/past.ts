@@ -12,14 +12,15 @@ import { deletionsPage, revisionsPage } from '../operations/revisions.ts';
 import { sendMulti } from './data.ts';
 
 export function pastHandlers() {
-  const replays = new Replays();
+  // A search may read all retained logs, so restores have their own queue.
+  const [searches, restores] = [new Replays(), new Replays()];
   return {
-    'GET /history': ({ query }, call) => replays.run(call, (archive) => revisionsPage(archive, query, call)),
-    'GET /history/deleted': ({ query }, call) => replays.run(call, (archive) => deletionsPage(archive, query, call)),
+    'GET /history': ({ query }, call) => searches.run(call, (archive) => revisionsPage(archive, query, call)),
+    'GET /history/deleted': ({ query }, call) => searches.run(call, (archive) => deletionsPage(archive, query, call)),
     'GET /history/restore': ({ query }, call) =>
-      replays.run(call, async (archive) => planJson(await planRestore(archive, query, call), call)),
+      restores.run(call, async (archive) => planJson(await planRestore(archive, query, call), call)),
     'POST /history/restore': ({ body }, call) =>
-      replays.run(call, async (archive) => {
+      restores.run(call, async (archive) => {
         // A follower must plan with every change that the leader has committed.
         await call.session.call('sync', { path: '/' });
         const plan = await planRestore(archive, body, call);
