@@ -96,6 +96,7 @@ it('distinguishes a suspended client from a suspended server', async () => {
   expect(ofPaused.end.silenceMs).toBeGreaterThanOrEqual(timeoutMs);
   expect(ofDeserted.verdict).toMatchObject({ cause: 'server', reason: 'stalled', server: stopped.sid });
   expect(text).toMatch(new RegExp(`server ${stopped.sid} stalled for .*expired by leader ${leader.sid} after`, 's'));
+  expect(text).toMatch(/^lost \/deserted/m);
   expect(text).toMatch(/\nverdict: The server stalled: .*\n$/);
 });
 

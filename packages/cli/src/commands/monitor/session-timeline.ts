@@ -23,6 +23,7 @@ export function timelineText({ id, verdict, end, views, unheard }: Autopsy): str
   const head = session && [
     `session ${id}, timeout ${durationText(session.timeoutMs)}, ${counted(session.ephemerals, 'ephemeral node')}`,
     ...views.flatMap((view) => (view.session?.client ? [`client ${labelText(view.session.client)}`] : [])).slice(0, 1),
+    ...lostLines(views),
   ];
   const notes = [
     ...(omitted > 0 ? [`not shown: ${counted(omitted, 'earlier connection')}`] : []),
@@ -38,6 +39,17 @@ export function timelineText({ id, verdict, end, views, unheard }: Autopsy): str
   ]
     .filter((part) => part !== '')
     .join('\n');
+}
+
+function lostLines(views: readonly SessionView[]): string[] {
+  const session = views.find((view) => view.session?.lost !== undefined)?.session;
+  if (session?.lost === undefined) return [];
+  const named = session.lost.map(({ path, wasFirst }) => {
+    const place = wasFirst === true ? 'first in its queue, like a lock holder or leader' : 'not first in its queue';
+    return wasFirst === null ? `lost ${path}` : `lost ${path} (${place})`;
+  });
+  const unnamed = session.ephemerals - named.length;
+  return unnamed > 0 ? [...named, `lost ${counted(unnamed, 'more ephemeral node')}`] : named;
 }
 
 type Event = readonly [at: number, text: string];

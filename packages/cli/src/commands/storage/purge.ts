@@ -7,6 +7,7 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
+import { warn } from '../../lib/user-input.ts';
 import { parseCount } from '../../lib/values.ts';
 import { confirmed, counted, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
@@ -38,6 +39,8 @@ export function registerPurge(program: Command, context: Context): void {
       checkSameServer(dirs.snapDir, dirs.logDir);
       const purger = new Purger({ ...dirs, keep });
       const files = await purger.plan();
+      if (files.length > 0)
+        warn(context, `purge ignores history.retainHours: history and undo will reach back only ${keep} snapshots`);
       const wanted = flags.dryRun !== true && files.length > 0;
       if (wanted && !(await confirmed(context, globals, `Delete ${counted(files.length, 'file')}`))) return;
       if (wanted) await purger.run();

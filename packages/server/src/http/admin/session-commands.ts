@@ -8,7 +8,8 @@ const badId = { error: 'id: expected a session id such as 0x100000a2b3c0001' };
 
 export function view({ sessions }: ServerStatus, query: Call['query']): Answer<'session'> {
   const id = sessionIdOf(query['id'] ?? '');
-  return id === undefined ? badId : { view: sessions.view(id) };
+  // The caller may also run `dump`, which lists the paths of all ephemeral nodes.
+  return id === undefined ? badId : { view: sessions.view(id, { seesName: () => true }) };
 }
 
 export async function end(
