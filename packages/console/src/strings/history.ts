@@ -58,7 +58,7 @@ export const operations = strings({
 
 export const causes = strings({
   sessionEnd: ['session ended', '会话结束'],
-  restore: ['snapshot restored', '快照恢复'],
+  restore: ['undo or restore', '撤销或恢复'],
 });
 
 export const skipReasons = strings({

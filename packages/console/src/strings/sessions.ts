@@ -68,8 +68,9 @@ export const verdicts = strings({
   ],
   dropped: [
     (server: string) =>
-      `The server cut the client off: ${server} closed the connection, for a limit or a bad request, and the client did not come back in time.`,
-    (server: string) => `服务器断开了客户端：${server}因为某项限制或错误的请求关闭了连接，客户端没能及时重连。`,
+      `The server disconnected the client: ${server} closed the connection, for a limit, a bad request or an operator, and the client did not come back in time. The log of that server has the reason.`,
+    (server: string) =>
+      `服务器断开了客户端：${server}因为某项限制、错误的请求或运维操作关闭了连接，客户端没能及时重连。具体原因见该服务器的日志。`,
   ],
   restarted: [
     (server: string) => `The server went down: ${server} has restarted, and the client did not come back in time.`,
