@@ -23,8 +23,12 @@ describe.each([true, false])('keeper.extensions=%s', (isOn) => {
     const before = zk.lastZxid;
     expect([await zk.deleteTree('/t'), zk.lastZxid - before]).toEqual([4, isOn ? 1n : 4n]);
     expect(await zk.deleteTree('/t')).toBe(0);
-    // Reading the feature flags has selected Keeper's form of multiRead.
-    const results = await zk.multiRead().get('/t').children('/').commit();
+  });
+
+  test("multiRead works after a first read that selects Keeper's form", async () => {
+    const { zk } = await setUp();
+    await zk.childrenWithData('/t');
+    const results = await zk.multiRead().get('/no').children('/t/b').commit();
     expect(results).toMatchObject([{ error: { code: 'NoNode' } }, { value: [] }]);
   });
 

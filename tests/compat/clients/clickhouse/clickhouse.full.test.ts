@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '@corral/client';
 import { expect, test } from 'vitest';
 import { startEnsemble, startServer, tempDir } from '../../../harness/fixtures.ts';
 import { pipInstall } from '../../../harness/install.ts';
@@ -141,4 +142,15 @@ test.each([
   const sql = await clickHouse([server], [name]);
   await expect(sql(createTable)).rejects.toThrow(/protocol version/);
   expect(server.logText()).toContain(name);
+});
+
+test('ClickHouse drops a table whose nodes exceed one transaction', async () => {
+  const server = await startServer({ settings: { ...extended, 'jute.maxbuffer': 20_000 } });
+  const sql = await clickHouse([server]);
+  await sql("CREATE TABLE r (k UInt64) ENGINE = ReplicatedMergeTree('/maps/r', 'one') ORDER BY k");
+  await using zk = await connect(server.connectString);
+  await Promise.all(Array.from({ length: 600 }, (_, at) => zk.create(`/maps/r/replicas/one/flags/${at}`, '')));
+  await sql('DROP TABLE r SYNC');
+  expect(await zk.exists('/maps/r')).toBeNull();
+  expect(await sent(server, 'remove_recursive')).toBeGreaterThan(0);
 });

@@ -104,8 +104,8 @@ export class Connection {
   knowsReadOnly = false;
   /** The client may send trace context frames, as negotiated in the handshake. */
   sendsContext = false;
-  /** The client has read a virtual node below /keeper, so it gets ClickHouse Keeper's form of multiRead. */
-  expectsKeeper = false;
+  /** Whether the client gets ClickHouse Keeper's form of multiRead. Its first read decides. */
+  expectsKeeper: boolean | undefined = undefined;
   /** Set if the handshake has selected 64-bit xids. */
   wideXids: WideXids | undefined;
   /** True while the leader revalidates the session. No request is admitted meanwhile. */

@@ -23,15 +23,22 @@ const multiReadParts: ReadonlySet<number> = new Set([
   opcodes.listWithData,
 ]);
 
+/** ClickHouse reads one of these before any other node. A client that comes across them later is only browsing. */
+const discoveryPaths: ReadonlySet<string> = new Set([keeper.paths.featureFlags, keeper.paths.apiVersion]);
+
 /** Work limit of the lists in a multiRead: a million children. Filters make the size of the reply no measure of it. */
 const multiReadUnitsMax = 1_000_000 * costs.child;
 
 export function keeperHandlers(nodes: VirtualNodes): Map<number, Handler> {
   const virtualOr = (plain: ReadHandler): Handler =>
-    reading((request) => (asksForVirtual(nodes, request.body) ? readOne(nodes, request) : plain(request)));
+    reading((request) => {
+      if (asksForVirtual(nodes, request.body)) readOne(nodes, request);
+      else plain(request);
+      request.connection.expectsKeeper ??= false;
+    });
   const list = reading((request) => readOne(nodes, request));
   const multiRead = reading((request) =>
-    request.connection.expectsKeeper ? readMany(nodes, request) : reads.multiRead(request),
+    request.connection.expectsKeeper === true ? readMany(nodes, request) : reads.multiRead(request),
   );
   const handlers = new Map([
     ...handlerByCode,
@@ -63,7 +70,7 @@ function serve(nodes: VirtualNodes, request: Request, read: Read): number {
   if (node === 'stored') return writeStored(request, read);
   if (node === 'missing') return errorCodes.NoNode;
   const { connection } = request;
-  if (read.opcode === opcodes.getData && node.path !== keeper.paths.root) connection.expectsKeeper = true;
+  if (read.opcode === opcodes.getData && discoveryPaths.has(node.path)) connection.expectsKeeper ??= true;
   writeVirtual(connection.link.out, read, node);
   return 0;
 }

@@ -162,6 +162,12 @@ describe('the virtual nodes', () => {
     }
   });
 
+  test('do not reserve the sequential names that start with /keeper', () => {
+    const { client } = keeperServer();
+    expect(client.create('/keeper', { flags: 2 }).result.path).toMatch(/^\/keeper\d{10}$/);
+    expect(client.create('/keeper/', { flags: 2 }).err).toBe(BadArguments);
+  });
+
   test('leave a real /keeper usable, but hide its stale flags, also from client threads', () => {
     const before = keeperServer(['/keeper', '/keeper/own', '/keeper/api_version'], { keeperExtensions: false });
     const world = new ThreadedReplica({ keeperExtensions: true, serverId: 2 }, before.world.state);

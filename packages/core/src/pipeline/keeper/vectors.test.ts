@@ -80,9 +80,15 @@ test.each(vectors)('opcode %i, %s; every truncation is a MarshallingError', (opc
   expect([err, hexOf(body)]).toEqual(typeof reply === 'number' ? [reply, ''] : [0, plain(reply)]);
 });
 
-test("a connection that has not read the flags keeps Apache's multiRead", () => {
+test.each([
+  [[]],
+  [['/keeper/max_request_size']],
+  [['/keeper', '/keeper/api_version']],
+  [['/', '/keeper/feature_flags']],
+])("a connection that has read %j keeps Apache's multiRead", (paths: string[]) => {
   const { world, client } = keeperServer();
   world.connect().getData('/keeper/feature_flags');
+  for (const path of paths) client.getData(path);
   const { body } = client.callRaw(22, fromHex(`${header(4)} ${x} 00 ${end}`));
   expect(hexOf(body)).toBe(plain(`${header(-1, -101)} ${int(-101)} ${end}`));
 });

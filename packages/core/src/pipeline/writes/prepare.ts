@@ -70,7 +70,9 @@ const isEphemeral = (opcode: number, flags: number): boolean =>
   ephemeralFlags.has(flags) && opcode !== opcodes.createContainer;
 
 /** Reads a create request from `body`, and returns whether it is for an ephemeral node. */
-export function createsEphemeral(body: JuteReader): boolean {
+export const createsEphemeral = (body: JuteReader): boolean => ephemeralFlags.has(readCreateFlags(body));
+
+function readCreateFlags(body: JuteReader): number {
   body.skipField();
   body.skipField();
   for (let left = body.count(); left > 0; left--) {
@@ -78,7 +80,7 @@ export function createsEphemeral(body: JuteReader): boolean {
     body.skipField();
     body.skipField();
   }
-  return ephemeralFlags.has(body.int());
+  return body.int();
 }
 
 /** Clients may not send deleteContainer. True if the error is Unimplemented; a system node gets BadArguments. */
@@ -102,9 +104,20 @@ export const isWrite = (opcode: number): boolean => preparations.has(opcode) || 
 export const isReserved = ({ options, outstanding }: Context, body: JuteReader): boolean =>
   options.keeperExtensions === true && startsWithKeeperPath(body) && outstanding.get(keeper.paths.root) === undefined;
 
+/** True for a sequential create of /keeper, whose suffix gives it another name. Does not advance `body`. */
+function createsKeeperSibling(opcode: number, body: JuteReader): boolean {
+  if (preparations.get(opcode) !== prepareCreate) return false;
+  const { at } = body;
+  const path = body.text();
+  body.at = at;
+  const flags = readCreateFlags(body);
+  body.at = at;
+  return path === keeper.paths.root && sequentialFlags.has(flags);
+}
+
 /** Validates a non-multi write and returns its transaction or error code. Throws ProtocolError if undecodable. */
 export function prepareSingle(ctx: Context, by: Requester, opcode: number, body: JuteReader): Prepared {
-  if (isReserved(ctx, body)) return errorCodes.BadArguments;
+  if (isReserved(ctx, body) && !createsKeeperSibling(opcode, body)) return errorCodes.BadArguments;
   return preparations.get(opcode)!(ctx, by, body, opcode);
 }
 
