@@ -5,6 +5,8 @@ export interface Credentials {
   readonly principal?: string | undefined;
   readonly keytab?: string | undefined;
   readonly ticketCache?: string | undefined;
+  /** JAAS has isInitiator=false: the KDC need not let this principal log in. */
+  readonly onlyAccepts?: boolean;
 }
 
 /** A principal. If it is host-based, the library derives host and realm from `service/host` as krb5.conf says. */

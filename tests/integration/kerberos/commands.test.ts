@@ -56,3 +56,22 @@ test('the doctor names the cause of each usual failure', async () => {
   rmSync(key.keytab);
   expect(await finding()).toContain('the keytab does not exist');
 });
+
+test('a service that may not log in is a note for the doctor, unless clients may be affected too', async () => {
+  const kdc = await startKdc();
+  const key = await kdc.add('zookeeper/localhost');
+  const file = join(kdc.dir, 'zoo.cfg');
+  writeFileSync(file, `dataDir=${kdc.dir}\nclientPort=3`);
+  const finding = async (options = ''): Promise<string> => {
+    const env = { JVMFLAGS: flagsOf(kdc.jaas({ Server: key }, options)) };
+    const [{ level, text }] = await reviewKerberos({ argv: [file], env, cwd: '/' });
+    return `${level}: ${text}`;
+  };
+  await kdc.admin(['modprinc', '+needchange', key.principal]);
+  expect(await finding()).toMatch(/^note: .*not tested/);
+  await kdc.admin(['delprinc', '-force', key.principal]);
+  expect(await finding()).toMatch(/^problem: .*wrong principal/);
+  expect(await finding('isInitiator=false')).toMatch(/^note: /);
+  writeFileSync(key.keytab, 'text');
+  expect(await finding('isInitiator=false')).toMatch(/^problem: .*not a keytab/);
+});

@@ -156,6 +156,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'SASLAuthenticationProvider.superPassword': '用户 super 的密码；该用户匹配 ACL 中的所有 sasl 条目。',
   letAnySaslUserDoX: 'ACL 条目 sasl:<此值> 匹配所有 SASL 用户。',
   'java.security.krb5.conf': 'Kerberos 配置文件。',
+  'java.security.krb5.realm': 'auth_to_local 的 DEFAULT 规则所匹配的 realm。',
   'security.auth_to_local': '把 Kerberos 主体映射为短名称的规则。',
   'kerberos.removeHostFromPrincipal': 'Kerberos 客户端的 sasl 标识不含 /host。',
   'kerberos.removeRealmFromPrincipal': 'Kerberos 客户端的 sasl 标识不含 @REALM。',

@@ -19,6 +19,8 @@ const advice: readonly (readonly [RegExp, string])[] = [
   ],
   [/not found in Kerberos database/, 'wrong principal: the KDC does not know this name, or does not trust its realm'],
   [/No key table entry|no suitable keys/, 'wrong principal: klist -k lists those of the keytab'],
+  [/key table format/, 'the file is not a keytab, or is damaged'],
+  [/Invalid token was supplied/, 'the peer may not use Kerberos: check its JAAS file'],
   [/Cannot find KDC|default realm/, 'check the realm, and its entry in krb5.conf'],
   [/Cannot contact any KDC|KDC did not answer/, 'check that the KDC in krb5.conf is up and reachable'],
   [/credentials? (cache|available|found)|Matching credential|cache collection/i, 'run kinit, or use a keytab'],

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Credentials } from '@corral/kerberos';
 import type { LoadedConfig } from '../config/load.ts';
 import { loadConfig } from '../config/load.ts';
-import { Kerberos } from '../security/kerberos/kerberos.ts';
+import { Kerberos, nameOfHost } from '../security/kerberos/kerberos.ts';
 import type { KerberosAcceptor } from '../security/kerberos/kerberos.ts';
 import { Security } from '../security/security.ts';
 import type { Reviewed } from './review.ts';
@@ -17,7 +17,14 @@ interface Trial {
   readonly service: string;
   /** Undefined for another member's service, whose key is not here. */
   readonly accept: KerberosAcceptor | undefined;
+  /** The server only accepts logins with this key; the login is the doctor's own. */
+  readonly isServiceKey?: boolean;
 }
+
+/** The KDC refuses the login of a principal, but still issues tickets for its service. */
+const loginForbidden = /Password has expired|KDC policy rejects/;
+/** These also occur if the service is deleted or disabled. */
+const loginPerhapsForbidden = /Client .*not found in Kerberos database|have been revoked|Generic preauthentication/;
 
 /** Tries the Kerberos logins of a valid configuration; empty if it has none. */
 export async function reviewKerberos(input: Parameters<typeof loadConfig>[0]): Promise<Reviewed[]> {
@@ -44,6 +51,7 @@ async function trialsOf(
     .filter((key) => key !== undefined)
     .map((key): Trial => ({
       login: key,
+      isServiceKey: true,
       service: kerberos.withOwnHost(key).principal!,
       accept: kerberos.acceptor(key, ({ principal }) => principal),
     }));
@@ -51,7 +59,7 @@ async function trialsOf(
   const members = [...ensemble.config.members].flatMap(([sid, { addresses }]) =>
     addresses.map(({ host }) => ({ sid, host })),
   );
-  const hosts = members.map(({ host }) => host);
+  const hosts = members.map(({ host }) => nameOfHost(host));
   for (const { sid, host } of members) {
     const accept = sid === ensemble.sid && quorumServer ? kerberos.memberAcceptor(quorumServer, hosts) : undefined;
     trials.push({ login: quorumLearner, service: await kerberos.memberPrincipal(host), accept });
@@ -59,7 +67,7 @@ async function trialsOf(
   return trials;
 }
 
-async function attempt(kerberos: Kerberos, { login, service, accept }: Trial): Promise<Reviewed> {
+async function attempt(kerberos: Kerberos, { login, service, accept, isServiceKey }: Trial): Promise<Reviewed> {
   const user = kerberos.withOwnHost(login).principal ?? 'the owner of the ticket cache';
   try {
     await kerberos.check(login);
@@ -71,6 +79,10 @@ async function attempt(kerberos: Kerberos, { login, service, accept }: Trial): P
     }
     return { level: 'ok', text: `Kerberos: ${user} ${accept ? 'can log in to' : 'gets a ticket for'} ${service}` };
   } catch (error) {
-    return { level: 'problem', text: (error as Error).message };
+    const { message } = error as Error;
+    const isForbidden =
+      loginForbidden.test(message) || (login.onlyAccepts === true && loginPerhapsForbidden.test(message));
+    if (isServiceKey !== true || !isForbidden) return { level: 'problem', text: message };
+    return { level: 'note', text: `the key of ${service} is not tested, so try a client's login. ${message}` };
   }
 }

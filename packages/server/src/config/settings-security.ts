@@ -227,6 +227,15 @@ export const kerberosSettings = {
   krb5File: plain('java.security.krb5.conf', path, undefined, 'Kerberos configuration file.', {
     fallbackText: 'KRB5_CONFIG, or /etc/krb5.conf',
   }),
+  krb5Realm: plain(
+    'java.security.krb5.realm',
+    text,
+    undefined,
+    'The realm that the auth_to_local rule DEFAULT matches.',
+    {
+      fallbackText: 'default_realm of krb5.conf',
+    },
+  ),
   authToLocal: property(
     'security.auth_to_local',
     text,

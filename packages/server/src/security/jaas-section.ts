@@ -34,7 +34,12 @@ export function readSection(source: Source, section: string): Section | undefine
   const logins = modules.filter(({ name }) => name === kerberosModule);
   if (logins.length === 0) return { passwords: optionsOf(source, section, modules, /^(user_|username$|password$)/) };
   if (logins.length > 1) throw unusable(file, `the section ${section} has more than one Krb5LoginModule`);
-  const options = optionsOf(source, section, logins, /^(principal|keyTab|ticketCache|useKeyTab|useTicketCache)$/);
+  const options = optionsOf(
+    source,
+    section,
+    logins,
+    /^(principal|keyTab|ticketCache|useKeyTab|useTicketCache|isInitiator)$/,
+  );
   const kerberos = credentialsOf(options);
   if (kerberos === undefined)
     throw unusable(
@@ -60,7 +65,9 @@ export function serviceKeyOf(source: Source, name: string): Credentials | undefi
 function credentialsOf(options: ReadonlyMap<string, string>): Credentials | undefined {
   const isOn = (option: string): boolean => options.get(option)?.toLowerCase() === 'true';
   const [principal, keytab, ticketCache] = ['principal', 'keyTab', 'ticketCache'].map((key) => options.get(key));
-  if (isOn('useKeyTab') && keytab && principal) return { principal, keytab: keytab.replace(/^file:/i, '') };
+  const onlyAccepts = options.has('isInitiator') && !isOn('isInitiator');
+  if (isOn('useKeyTab') && keytab && principal)
+    return { principal, keytab: keytab.replace(/^file:/i, ''), ...(onlyAccepts && { onlyAccepts }) };
   return isOn('useTicketCache') ? { principal, ticketCache } : undefined;
 }
 

@@ -28,6 +28,7 @@ const { hostname } = await lookupService('127.0.0.1', 0);
 
 export const kerberosProofs: Proofs = {
   krb5File: proof({ [withRealm('A')]: 'A', [withRealm('B')]: 'B' }, realmInError),
+  krb5Realm: proof({ R: 'a/h', OTHER: 'a/h@R' }, saslId, { 'kerberos.removeRealmFromPrincipal': true }),
   authToLocal: proof({ DEFAULT: 'a/h@R', 'RULE:[2:$2]': 'h/h@R' }, saslId),
   kerberosRemovesHost: proof({ true: 'a@R', false: 'a/h@R', TRUE: 'a/h@R' }, saslId),
   kerberosRemovesRealm: proof({ true: 'a/h', false: 'a/h@R', TRUE: 'a/h@R' }, saslId),

@@ -16,7 +16,8 @@ export type KerberosAcceptor = (token: Uint8Array) => Promise<DeferredSaslStep>;
 export const startsKerberos = (token: Uint8Array): boolean => token[0] === 0x60;
 
 /** A member's own `server.N` line may have a bind address instead of its name. */
-const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::';
+export const nameOfHost = (host: string): string =>
+  host === '0.0.0.0' || host === '::' ? hostname().toLowerCase() : host;
 
 export class Kerberos {
   readonly #helper: KerberosHelper;
@@ -28,7 +29,7 @@ export class Kerberos {
     const host = ensemble?.config.members.get(ensemble.sid)?.addresses[0].host;
     this.#config = config;
     this.#helper = new KerberosHelper({ configFile: config.krb5File, stateDir });
-    this.#ownHost = host === undefined || isWildcard(host) ? hostname() : host;
+    this.#ownHost = nameOfHost(host ?? hostname());
   }
 
   /** Throws ConfigError if the library or the key is missing. It needs no KDC, so a server can start without one. */
@@ -70,19 +71,19 @@ export class Kerberos {
     };
   }
 
-  /** As in ZooKeeper, a member's principal must name the host of a `server.N` line. */
+  /** As in ZooKeeper, a member's principal must name the host of a `server.N` line, in the same case. */
   memberAcceptor(key: Credentials, hosts: Iterable<string>): KerberosAcceptor {
     return this.acceptor(key, async (peer) => {
       checkAuthorizationId(peer);
       const { host } = parsePrincipal(peer.principal);
       const names = await Promise.all([...hosts].map((one) => this.#memberName(one)));
-      if (host !== undefined && names.includes(host.toLowerCase())) return peer.principal;
+      if (host !== undefined && names.includes(host)) return peer.principal;
       throw new Error(`${peer.principal} is not a member: its host must be one of ${names.join(', ')}`);
     });
   }
 
   async memberPrincipal(host: string): Promise<string> {
-    return withHost(this.#config.quorumServicePrincipal, await this.#memberName(host));
+    return withHost(this.#config.quorumServicePrincipal, await this.#memberName(nameOfHost(host)));
   }
 
   /** A service without a realm is in the realm of the login. */
@@ -95,8 +96,7 @@ export class Kerberos {
     this.#helper.close();
   }
 
-  async #memberName(written: string): Promise<string> {
-    const host = isWildcard(written) ? hostname() : written;
-    return (this.#config.kerberosCanonicalizes ? await this.#helper.call('canonicalHost', host) : host).toLowerCase();
+  async #memberName(host: string): Promise<string> {
+    return this.#config.kerberosCanonicalizes ? await this.#helper.call('canonicalHost', host) : host;
   }
 }

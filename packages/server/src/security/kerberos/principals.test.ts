@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { userMapper } from './principals.ts';
 
 const userOf = (authToLocal: string, principal: string, authorizationId = ''): string =>
-  userMapper({ authToLocal, kerberosRemovesHost: true, kerberosRemovesRealm: true })({
+  userMapper({ authToLocal, krb5Realm: undefined, kerberosRemovesHost: true, kerberosRemovesRealm: true })({
     principal,
     authorizationId,
     defaultRealm: 'R',
@@ -24,6 +24,10 @@ test.each([
 test.each(['default', 'RULE:[1:$2]', 'RULE:[1:$]', 'RULE:[1:$1]/L', 'RULE:[1:$1](a*+)', 'RULE:[1:$1]([a&&b])'])(
   'the rule %s is refused',
   (rules) => expect(() => userOf(rules, 'a@R')).toThrow('security.auth_to_local: invalid rule'),
+);
+
+test.each(['$2', '$&', "$'", 'x$', '${n}', 'x\\'])('the replacement %s, on which Java fails, is refused', (to) =>
+  expect(() => userOf(`RULE:[1:$1]s/(a)/${to}/`, 'a@R')).toThrow('invalid rule'),
 );
 
 test.each(['a/b/c@R', 'a\\@b@R', 'a\\/b@R', 'a', 'WELLKNOWN/ANONYMOUS@R'])('the principal %s is refused', (name) =>

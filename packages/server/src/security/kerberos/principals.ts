@@ -13,7 +13,7 @@ export interface Principal {
 /** Returns the short name, or undefined if the rule does not apply. */
 type Rule = (principal: Principal, defaultRealm: string) => string | undefined;
 
-type Naming = Pick<Config, 'authToLocal' | 'kerberosRemovesHost' | 'kerberosRemovesRealm'>;
+type Naming = Pick<Config, 'authToLocal' | 'krb5Realm' | 'kerberosRemovesHost' | 'kerberosRemovesRealm'>;
 
 const ruleSyntax = /^(?:DEFAULT|RULE:\[(\d+):([^\]]*)\](?:\(([^)]*)\))?(?:s\/([^/]*)\/([^/]*)\/(g)?)?)\s*/;
 
@@ -36,7 +36,8 @@ export function userMapper(naming: Naming): (peer: Peer) => string {
   const rules = parseRules(naming.authToLocal);
   return (peer) => {
     const principal = parsePrincipal(peer.principal);
-    const short = rules.map((rule) => rule(principal, peer.defaultRealm)).find((name) => name !== undefined);
+    const defaultRealm = naming.krb5Realm ?? peer.defaultRealm;
+    const short = rules.map((rule) => rule(principal, defaultRealm)).find((name) => name !== undefined);
     const host = naming.kerberosRemovesHost || principal.host === undefined ? '' : `/${principal.host}`;
     const realm = naming.kerberosRemovesRealm ? '' : `@${principal.realm}`;
     // An unmapped principal keeps its realm, so a foreign realm cannot claim the names of this one.
@@ -68,6 +69,7 @@ function ruleOf([, count, format = '', filter, from, to = '', flags = '']: reado
     if (index === '' || Number(index) > Number(count)) throw new Error(`${reference} is not one of $0 to $${count}`);
   const accepted = javaPattern(`^(?:${filter ?? '.*'})$`, '');
   const pattern = from === undefined ? undefined : javaPattern(from, flags);
+  if (pattern !== undefined) checkReplacement(to, pattern);
   const replacement = javaReplacement(to);
   return ({ name, host, realm }) => {
     const components = host === undefined ? [realm, name] : [realm, name, host];
@@ -87,6 +89,18 @@ function javaPattern(source: string, flags: string): RegExp {
   );
   if (/&&|\\p/i.test(translated)) throw new Error("Java's && and \\p are not supported; list the characters in [...]");
   return new RegExp(translated, `u${flags}`);
+}
+
+/** Java fails on a `$` that names no group. JavaScript would produce a name from it. */
+function checkReplacement(text: string, pattern: RegExp): void {
+  const { length, groups = {} } = new RegExp(`${pattern.source}|`, 'u').exec('')!;
+  const references = [
+    ...Array.from({ length }, (_, at) => `$${at}`),
+    ...Object.keys(groups).map((name) => `\${${name}}`),
+  ];
+  for (const [token] of text.matchAll(/\\.?|\$(?:\d|\{\w+\})?/g))
+    if (!/^\\./.test(token) && !references.includes(token))
+      throw new Error(`${token} in the replacement names no group of the pattern; escape it with a backslash`);
 }
 
 const javaReplacement = (text: string): string =>
