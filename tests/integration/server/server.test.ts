@@ -1,6 +1,6 @@
 // A server as a whole, inside this process: sessions and data over a restart, limits, and failures of the disk.
 
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -94,7 +94,7 @@ describe('a server', () => {
     const client = await WireClient.open(server.port);
     await client.create('/before', 'x');
     // The next log file cannot be created: a file is in the place of its directory.
-    rmSync(join(dataDir, 'version-2'), { recursive: true });
+    renameSync(join(dataDir, 'version-2'), join(dataDir, 'aside'));
     writeFileSync(join(dataDir, 'version-2'), '');
     server.server.host.disk.roll();
     await expect(client.create('/after', 'x')).rejects.toThrow(/closed/);

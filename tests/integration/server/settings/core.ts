@@ -145,6 +145,10 @@ export const coreProofs: Proofs = {
   ),
   watchBytesMax: proof({ 500: true, 0: false, 100000: false }, watchesRefused),
   watchTotalBytesMax: proof({ 500: true, 0: false, 100000: false }, watchesRefused),
+  keeperExtensions: proof(
+    { true: 0, false: errorCodes.NoNode },
+    asked((client) => client.call('getData', { path: '/keeper/feature_flags', watch: false }).err),
+  ),
   extendedTypesEnabled: proof(
     { true: 0, false: errorCodes.Unimplemented },
     asked((client) => client.call('createTTL', { path: '/t', data: null, acl: open, flags: 5, ttl: 1000 }).err),
