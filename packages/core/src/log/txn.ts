@@ -42,6 +42,8 @@ export interface SetDataTxn {
   data: Uint8Array | null;
   /** The node's data version after this transaction. */
   readonly version: number;
+  /** Not logged: the node's index in the tree that prepared this write, or -1 if its create was still in flight. */
+  readonly node?: number;
 }
 export interface SetAclTxn {
   readonly kind: 'setAcl';

@@ -251,7 +251,7 @@ export class DataTree extends ReadView {
 
   #applySetData(header: TxnHeader, txn: SetDataTxn): number {
     const n = this.nodes;
-    const node = this.find(txn.path);
+    const node = txn.node !== undefined && txn.node >= 0 ? txn.node : this.find(txn.path);
     if (node < 0) return -1;
     this.guard?.beforeChange(node);
     const added = (txn.data?.length ?? 0) - Math.max(0, n.get(node, int.dataLength));

@@ -258,7 +258,7 @@ function prepareSetData(ctx: Context, by: Requester, body: JuteReader): Prepared
   if (version !== -1 && version !== node.version) return errorCodes.BadVersion;
   const next = (node.version + 1) | 0;
   ctx.outstanding.setData(path, node, next, data);
-  return { kind: 'setData', code: 5, path, data, version: next };
+  return { kind: 'setData', code: 5, path, data, version: next, node: node.index };
 }
 
 function prepareSetAcl(ctx: Context, by: Requester, body: JuteReader): Prepared {
