@@ -136,8 +136,8 @@ export class ThreadChannel implements LinkOwner {
   }
 
   /**
-   * Ends a batch for the client thread with each connection's progress and the last applied zxid. No transaction is
-   * half applied at this point, so the thread has all watch events up to that zxid once it has read the batch.
+   * Ends a batch for the client thread with the request bytes handled per connection, and the last applied zxid. No
+   * transaction is half applied here, so the thread has all watch events up to that zxid once it has read the batch.
    */
   #finishBatch(): void {
     const { source } = this.#hub;

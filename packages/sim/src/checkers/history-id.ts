@@ -103,7 +103,7 @@ export class HistoryIdChecker {
     const rank = (claim: Claim): number => (claim.id > 0 ? Infinity : claim.epoch);
     const best = Math.max(...claims.filter((claim) => Math.abs(claim.id) === id).map(rank));
     const yielding = new Set(claims.filter((claim) => claim.id === 0 || rank(claim) <= best).map(({ sid }) => sid));
-    // Apache members store no history id, so they do not count toward the quorum for creating one.
+    // A new history id (the ensemble's identity) needs a quorum that stores it, and Apache members store none.
     if (best === -Infinity) for (const sid of this.#ghost.apache) yielding.delete(sid);
     const hasRival = claims.some((claim) => claim.id < 0 && claim.id !== -id);
     this.#ghost.mark('a leader chooses between two history ids', hasRival);

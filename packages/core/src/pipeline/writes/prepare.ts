@@ -83,7 +83,7 @@ function readCreateFlags(body: JuteReader): number {
   return body.int();
 }
 
-/** Clients may not send deleteContainer. True if the error is Unimplemented; a system node gets BadArguments. */
+/** A client's deleteContainer is always refused: with Unimplemented if this is true, else with BadArguments. */
 export function isClientsDeleteContainer(body: JuteReader): boolean {
   const path = body.text();
   if (path === null) throw new ProtocolError('the deleteContainer request has no path');

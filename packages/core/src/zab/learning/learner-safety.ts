@@ -40,7 +40,7 @@ export function checkAnnounced({ epochs: { accepted, current } }: MemberState, e
 export function checkKeepsCommitted({ known, app }: Pick<RoleParts, 'known' | 'app'>, leader: number, end: Zxid): void {
   const { committed, committedTxn } = known.history;
   if (end >= committed) return;
-  // A snapshot labeled with an epoch's start does not reveal its last transaction, so check the zxids in the tree.
+  // After loading a snapshot with zxid epoch:0, only the zxids of its nodes show this server's last transaction.
   if (end >= committedTxn && !app.hasChangesBetween(end, committed)) return;
   const facts = { leader, end: formatZxid(end), decided: formatZxid(committed) };
   const what = 'the leader lacks committed transactions: this server keeps them and does not follow';
