@@ -9,6 +9,7 @@ const [address, keytab] = process.argv.slice(2);
 const sasl = kerberos({ keytab });
 const concurrentMax = 32;
 
+process.once('disconnect', () => process.exit());
 for await (const [message] of on(process, 'message')) {
   const { count, rate, logsIn } = message as { count: number; rate: number; logsIn: boolean };
   const began = performance.now();

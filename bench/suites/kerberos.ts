@@ -2,7 +2,7 @@
 // periods alternate with new sessions without and with a login. Another process opens them.
 //
 //   --logins N   logins in all rounds together (10000)
-//   --rate N     logins per second (200)
+//   --rate N     logins per second (167, or 10,000 a minute)
 //   --rounds N   repetitions of the three periods (10)
 
 import { spawn } from 'node:child_process';
@@ -16,7 +16,7 @@ import { optionsOf } from './common/options.ts';
 import { Samples, quantile, timed } from './common/samples.ts';
 import { scratchDir } from './common/scratch.ts';
 
-const { logins, rate, rounds } = optionsOf(import.meta.url, { logins: 10_000, rate: 200, rounds: 10 });
+const { logins, rate, rounds } = optionsOf(import.meta.url, { logins: 10_000, rate: 167, rounds: 10 });
 const perRound = Math.ceil(logins / rounds);
 const quietMs = 1500;
 
@@ -26,7 +26,7 @@ const server = await Server.start({ dir: scratchDir(), settings });
 const helper = await helperOf(server.pid!);
 const args = [program('bench/suites/kerberos-logins.ts'), `localhost:${server.port}`, (await kdc.add('alice')).keytab];
 // Real clients run on other machines, so these get only the CPU time that is left.
-const load = spawn('nice', ['-n', '19', process.execPath, ...args], {
+const load = spawn('chrt', ['--idle', '0', process.execPath, ...args], {
   env: { ...process.env, ...kdc.env },
   stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
 });
@@ -35,8 +35,8 @@ const client = await connect(server.connectString);
 await client.create('/probe', '');
 const samples = new Samples<number>();
 
-async function openSessions(logsIn: boolean): Promise<void> {
-  load.send({ count: perRound, rate, logsIn });
+async function openSessions(logsIn: boolean, pace = { count: perRound, rate }): Promise<void> {
+  load.send({ ...pace, logsIn });
   await once(load, 'message');
 }
 
@@ -52,7 +52,8 @@ async function probe(period: string, work: Promise<void>): Promise<void> {
 
 const megabytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MB`;
 
-await probe('warm-up', openSessions(true));
+// V8 optimizes the login path only after thousands of logins.
+await probe('warm-up', openSessions(true, { count: 2 * logins, rate: 10 * rate }));
 for (let round = 1; round <= rounds; round++) {
   await probe('quiet', sleep(quietMs));
   await probe('plain', openSessions(false));
