@@ -22,7 +22,7 @@ describe('command line', () => {
     expect([plan.suite.servers, plan.kills, plan.life]).toEqual([3, 5, true]);
     expect(plan.out).toMatch(/docs\/benchmarks\.md$/);
     const targets = plan.cases.map(({ name, target }) => `${name} ${target}`);
-    expect(targets).toEqual(expect.arrayContaining(['get 64x16 14', 'get 1000x1 4', 'watch fan-out 64x8 5']));
+    expect(targets).toEqual(expect.arrayContaining(['get 64x16 7.5', 'get 1000x1 1.3', 'watch fan-out 64x8 2']));
     expect(plan.suite.limits).toEqual({ p99: 0.6, cpuPerOp: 0.45 });
   });
 

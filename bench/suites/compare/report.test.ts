@@ -66,8 +66,8 @@ describe('report', () => {
   });
 
   test('says whether a target is met', () => {
-    expect(render(measured(701), [])).toContain('7.01 (≥ 7.0: met)');
-    expect(render(measured(699), [])).toContain('6.99 (≥ 7.0: **missed**)');
+    expect(render(measured(441), [])).toContain('4.41 (≥ 4.4: met)');
+    expect(render(measured(439), [])).toContain('4.39 (≥ 4.4: **missed**)');
   });
 
   const only = (name: string, byKind: Partial<Record<ServerKind, LoadResult>>): Parameters<typeof render>[0] => {
