@@ -148,7 +148,7 @@ module.exports = {
           '^packages/shell/src/explanations\\.ts$',
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/security/authority\\.ts$',
-          '^packages/server/src/cluster/index\\.ts$',
+          '^packages/server/src/(cluster/index|history/index|history/moment)\\.ts$',
           '^packages/server/src/(embedded|text)\\.ts$',
           '^packages/sim/src/events\\.ts$',
           '(?<!^packages)/testing/',
@@ -196,8 +196,7 @@ module.exports = {
       },
       to: {
         path: '^(packages|bench|tools)/',
-        pathNot:
-          '^packages/[^/]+/src/(index|core|node|kerberos|opentelemetry|security/authority|history/index|history/moment)\\.ts$',
+        pathNot: '^packages/[^/]+/src/(index|core|node|kerberos|opentelemetry|security/authority)\\.ts$',
       },
     },
     {
