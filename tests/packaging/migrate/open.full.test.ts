@@ -13,7 +13,7 @@ test('ZooKeeper 3.9 with all four-letter words and AdminServers moves to Corral 
     expect(/127\.0\.0\.1 +1 +40 s/.test(plan) && !plan.includes('only an AdminServer'), plan).toBe(true);
   });
   const { sid } = await ensemble.leader();
-  await step('the leader may not go first', () => move.migrate(['check', `${sid}`], 1, 'comes before'));
+  await step('the leader may not go first', () => move.migrate(['check', `${sid}`], 1, 'must be migrated before'));
   const first = (await move.next())!;
   await step('no step is allowed while a member is down, or has lost a property', async () => {
     await move.swap(first);
