@@ -149,7 +149,7 @@ export interface EnsembleNote {
   readonly kind: 'ensemble';
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly message: string;
-  readonly facts?: Readonly<Record<string, string | number | boolean>>;
+  readonly fields?: Readonly<Record<string, string | number | boolean>>;
 }
 
 /** Monotonic milliseconds for all timeouts, wall clock only for what is stored. */

@@ -79,9 +79,9 @@ describe('a handover', () => {
 
   test('needs no election', () => {
     const world = started();
-    const before = [...world.cluster.nodes.values()].map(({ zab }) => zab.known.stats.elections);
+    const before = [...world.cluster.nodes.values()].map(({ zab }) => zab.local.stats.elections);
     handOver(world);
-    expect([...world.cluster.nodes.values()].map(({ zab }) => zab.known.stats.elections)).toEqual(before);
+    expect([...world.cluster.nodes.values()].map(({ zab }) => zab.local.stats.elections)).toEqual(before);
   });
 
   test('answers a request that comes in the middle of it, under the next leader, after those before it', () => {
@@ -139,7 +139,7 @@ describe('a handover', () => {
     for (const node of others) node.releaseDisk();
     const { role } = leader.zab;
     while ((role as Leader).phase === 'discovery') expect(cluster.advance()).toBe(true);
-    expect([leader.zab.isServing, leader.member.applied]).toEqual([false, leader.zab.known.history.last]);
+    expect([leader.zab.isServing, leader.member.applied]).toEqual([false, leader.zab.local.history.last]);
     expect([clients[0].link.arrived.length, clients[0].isClosed]).toEqual([before, true]);
   });
 
@@ -193,12 +193,12 @@ describe('an exhausted zxid counter', () => {
   test('costs no client its connection, and the leader stays the same', () => {
     const world = started(1, { counterMax: 20 });
     const { cluster, leader, clients } = world;
-    const epoch = leader.zab.known.epochs.current;
+    const epoch = leader.zab.local.epochs.current;
     for (let i = 0; i < 30; i++)
       for (const [j, client] of clients.entries()) expect(client.create(`/n${i}-${j}`).err).toBe(0);
     cluster.pass(tickMs);
     expect(leader.zab.state).toBe('leading');
-    expect(leader.zab.known.epochs.current).toBeGreaterThan(epoch + 4);
+    expect(leader.zab.local.epochs.current).toBeGreaterThan(epoch + 4);
     expect(clients.map(({ isClosed }) => isClosed)).toEqual([false, false, false, false]);
     expect(clients[0].children('/')).toHaveLength(121);
   });

@@ -71,7 +71,7 @@ describe('an ensemble of three', () => {
     cluster.pass(tickMs);
     const last = leader.member.applied;
     for (let zxid = last - 4; zxid <= last; zxid++) {
-      const decision = leader.member.zab.known.trace.find(zxid as Zxid);
+      const decision = leader.member.zab.local.trace.find(zxid as Zxid);
       expect(decision?.proposed?.by).toBe(leader.sid);
       expect(decision?.accepted.map(({ by }) => by).sort()).toEqual([1, 2, 3]);
       expect(decision?.decided).toBeDefined();

@@ -127,7 +127,7 @@ export class Member extends Engine implements Application {
     const successor = handOver?.successor(next, restMs < Infinity ? 'stays' : 'stops');
     if (successor === undefined || handOver?.finish(successor, owners) !== true) return this.zab.resign(reason, restMs);
     // A server that is shutting down keeps no client connections.
-    if (restMs < Infinity) this.handedOver({ successor, owners }, this.zab.known.epochs.current as Epoch);
+    if (restMs < Infinity) this.handedOver({ successor, owners }, this.zab.local.epochs.current as Epoch);
     this.zab.resign(reason, restMs, successor);
   }
 
@@ -161,8 +161,8 @@ export class Member extends Engine implements Application {
   }
 
   protected override setClock(moment: Moment): void {
-    this.zab.known.now = moment.now;
-    this.zab.known.wall = moment.wall;
+    this.zab.local.now = moment.now;
+    this.zab.local.wall = moment.wall;
     super.setClock(moment);
   }
 
@@ -224,7 +224,7 @@ export class Member extends Engine implements Application {
     this.state.apply(header, txn);
     if (this.#digests.agree(header.zxid, digest, this.pipeline.ctx) !== false) return;
     const message = 'digest mismatch while this new leader applies the proposals of its predecessor';
-    this.zab.known.note('error', message, { zxid: formatZxid(header.zxid) });
+    this.zab.local.note('error', message, { zxid: formatZxid(header.zxid) });
   }
 
   committed(zxid: Zxid): void {
@@ -259,7 +259,7 @@ export class Member extends Engine implements Application {
   }
 
   follow(leader: LeaderAccess, sid: number, epoch: Epoch): void {
-    this.#digests.caughtUp(this.zab.known.history.last);
+    this.#digests.caughtUp(this.zab.local.history.last);
     this.#serve({ kind: 'learning', leader }, this.#pendingHandover.take(sid, epoch, this.now) !== undefined);
   }
 
@@ -275,7 +275,7 @@ export class Member extends Engine implements Application {
   /** Starts the pipeline of a new role. With `continues`, it adopts the idle connections of the previous one. */
   #serve(ordering: PipelineOrdering, continues = false, owners?: ReadonlyMap<SessionId, number>): void {
     const before = this.pipeline;
-    const among = { ...ordering, roster: this.zab.roster, epoch: this.zab.known.epochs.current };
+    const among = { ...ordering, roster: this.zab.roster, epoch: this.zab.local.epochs.current };
     this.#stepDown = undefined;
     const kept = continues ? before.connections.releaseIdle() : [];
     if (!continues) before.connections.closeAll();
@@ -289,7 +289,7 @@ export class Member extends Engine implements Application {
   }
 
   configured(): void {
-    const { committed, lastSeen } = this.zab.known.quorums;
+    const { committed, lastSeen } = this.zab.local.quorums;
     this.state.configure(committed.config, lastSeen?.config, this.wall);
   }
 

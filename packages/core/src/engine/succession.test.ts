@@ -65,7 +65,7 @@ describe('a leader that steps down', () => {
     const next = cluster.elect();
     expect(others).toContain(next);
     cluster.pass(5 * tickMs);
-    expect(others.map(({ zab }) => [zab.isServing, zab.known.stats.elections])).toEqual([
+    expect(others.map(({ zab }) => [zab.isServing, zab.local.stats.elections])).toEqual([
       [true, 1],
       [true, 1],
     ]);
@@ -105,7 +105,7 @@ describe('a leader that steps down', () => {
       created += client.replies().filter(({ err }) => err === 0).length;
       cluster.pass(5 * tickMs);
     }
-    expect(cluster.elect().zab.known.epochs.current).toBeGreaterThan(2);
+    expect(cluster.elect().zab.local.epochs.current).toBeGreaterThan(2);
     expect(created).toBeGreaterThan(5);
     cluster.pass(10 * tickMs);
     expect(digests(cluster).size).toBe(1);

@@ -39,7 +39,7 @@ describe('a transaction that a learner cannot read', () => {
   test('is not logged: the learner reports it, backs off, and requests a snapshot', () => {
     const { cluster, follower, applied } = misled();
     expect(follower.halts).toEqual([]);
-    expect(follower.zab.known.history.last).toBe(applied);
+    expect(follower.zab.local.history.last).toBe(applied);
     expect(follower.notes.filter(({ level }) => level === 'error').map(({ message }) => message)).toEqual([
       expect.stringMatching(/transaction 0x[0-9a-f]+ of type 77 .*upgrade this server/),
     ]);
@@ -47,7 +47,7 @@ describe('a transaction that a learner cannot read', () => {
     cluster.pass(900);
     expect(follower.zab.state).toBe('leaving');
     cluster.pass(20 * tickMs);
-    expect(follower.notes.some(({ facts }) => facts?.kind === 'SNAP')).toBe(true);
+    expect(follower.notes.some(({ fields }) => fields?.kind === 'SNAP')).toBe(true);
     expect(digests(cluster).size).toBe(1);
     follower.restart();
     cluster.pass(20 * tickMs);

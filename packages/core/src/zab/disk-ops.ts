@@ -17,20 +17,20 @@ export class DiskOps {
   durable: DiskOp = 0;
   #last: DiskOp = 0;
   /** Incremented at each role change, so that disk callbacks of a former role are ignored. */
-  #term = 0;
+  #role = 0;
   readonly #pending = new Map<DiskOp, PendingOp>();
   readonly #whenLogged: (() => void)[] = [];
 
   /** Cancels the previous role's pending callbacks for disk operations. */
-  nextTerm(): void {
-    this.#term++;
+  roleChanged(): void {
+    this.#role++;
   }
 
   /** Wraps a callback so that it does nothing once the current role has ended. */
-  inThisTerm(then: () => void): () => void {
-    const term = this.#term;
+  inThisRole(then: () => void): () => void {
+    const role = this.#role;
     return () => {
-      if (term === this.#term) then();
+      if (role === this.#role) then();
     };
   }
 
@@ -40,7 +40,7 @@ export class DiskOps {
   }
 
   start(record: () => void, then: () => void = nothing): DiskOp {
-    this.#pending.set(++this.#last, { record, then: this.inThisTerm(then) });
+    this.#pending.set(++this.#last, { record, then: this.inThisRole(then) });
     return this.#last;
   }
 
@@ -60,7 +60,7 @@ export class DiskOps {
 
   /** Calls `then` the next time that all log appends are durable. */
   whenLogged(then: () => void): void {
-    this.#whenLogged.push(this.inThisTerm(then));
+    this.#whenLogged.push(this.inThisRole(then));
   }
 
   logged(): void {

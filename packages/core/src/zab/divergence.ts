@@ -10,7 +10,7 @@ import { formatZxid, zxidNone } from '@corral/protocol';
 import type { Notification, QuorumPacket, Zxid } from '@corral/protocol';
 import { beginningOf } from './leading/sync-plan.ts';
 import type { MemberState } from './member-state.ts';
-import type { Term } from './zab.ts';
+import type { RoleOwner } from './zab.ts';
 
 /** Minimum time between two replacements of a diverged state, in ms. */
 const againMs = 10 * 60_000;
@@ -20,8 +20,8 @@ const logIntervalMs = 60_000;
 const whereKept = 'the old data is kept in `differing-...` in the snapshot directory';
 
 export class Divergence {
-  readonly #known: MemberState;
-  readonly #term: Term;
+  readonly #local: MemberState;
+  readonly #node: RoleOwner;
   /** The leader from which this server has diverged. */
   #leader: number | undefined;
   #foundAt = -Infinity;
@@ -31,41 +31,41 @@ export class Divergence {
   /** If set, the next SNAP moves the local snapshots and logs aside for diagnosis instead of deleting them. */
   mustKeep = false;
 
-  constructor(known: MemberState, term: Term) {
-    this.#known = known;
-    this.#term = term;
+  constructor(local: MemberState, node: RoleOwner) {
+    this.#local = local;
+    this.#node = node;
   }
 
   /** False if a divergence already made this server resync from a snapshot within the last `againMs`. */
   get mayReplace(): boolean {
-    return this.#known.now - this.#foundAt >= againMs;
+    return this.#local.now - this.#foundAt >= againMs;
   }
 
   /** On a learner: handles a digest mismatch at `zxid`. Returns whether this server must stop serving. */
   found(leader: number, zxid: Zxid): boolean {
-    const { now } = this.#known;
-    const facts = { leader, zxid: formatZxid(zxid) };
+    const { now } = this.#local;
+    const fields = { leader, zxid: formatZxid(zxid) };
     if (!this.mayReplace) {
       const what = `data differs from leader ${leader} again within ${againMs / 60_000} minutes of a resync: still serving`;
       if (now - this.#loggedAt < logIntervalMs) return false;
       this.#loggedAt = now;
-      this.#known.note('error', what, facts);
+      this.#local.note('error', what, fields);
       return false;
     }
     this.#foundAt = now;
     this.giveUp(leader);
     const what = `data differs from leader ${leader} (digest mismatch): this server stops serving and requests a snapshot`;
-    this.#known.note('error', `${what}; ${whereKept}. Compare the two before you delete it`, facts);
+    this.#local.note('error', `${what}; ${whereKept}. Compare the two before you delete it`, fields);
     return true;
   }
 
   /** On a leader: counts a voter's report of divergence. True once a quorum has reported, so the leader is wrong. */
   reported(voter: number): boolean {
     const voters = this.#divergedVoters.add(voter);
-    if (!this.#known.quorums.isQuorum((sid) => voters.has(sid))) return false;
+    if (!this.#local.quorums.isQuorum((sid) => voters.has(sid))) return false;
     this.giveUp();
     const what = 'data differs from a quorum of voters: this leader steps down, and needs a snapshot to vote again';
-    this.#known.note('error', `${what}; ${whereKept}`, { voters: [...voters].join() });
+    this.#local.note('error', `${what}; ${whereKept}`, { voters: [...voters].join() });
     return true;
   }
 
@@ -74,13 +74,13 @@ export class Divergence {
    * this server disconnects and requests a snapshot.
    */
   checkShared(leader: number, { zxid, data }: QuorumPacket): void {
-    const { history, replacement, now } = this.#known;
+    const { history, replacement, now } = this.#local;
     const own = history.at(history.indexAfter(zxid) - 1);
     if (own?.zxid !== zxid || data === null || beginningOf(own).every((byte, i) => byte === data[i])) return;
     this.mustKeep = true;
     const what = `history differs from leader ${leader} (same zxid, different transaction): requesting a snapshot`;
-    this.#known.note('error', `${what}; ${whereKept}`, { leader, zxid: formatZxid(zxid) });
-    this.#term.leaveFor(replacement.ask(now), `the local history has diverged from leader ${leader}`);
+    this.#local.note('error', `${what}; ${whereKept}`, { leader, zxid: formatZxid(zxid) });
+    this.#node.leaveFor(replacement.ask(now), `the local history has diverged from leader ${leader}`);
   }
 
   /** On a leader: clears a learner's divergence report once it has installed this leader's snapshot. */
@@ -102,16 +102,16 @@ export class Divergence {
   received(from: number, { state, zxid }: Notification): boolean {
     if (from !== this.#leader || state !== 'looking' || zxid !== zxidNone) return false;
     this.#leader = undefined;
-    this.#known.isUnknown = this.mustKeep = false;
-    this.#known.replacement.cause = undefined;
-    this.#known.note('warn', `former leader ${from} has discarded its diverged data: this server votes again`);
+    this.#local.isUnknown = this.mustKeep = false;
+    this.#local.replacement.cause = undefined;
+    this.#local.note('warn', `former leader ${from} has discarded its diverged data: this server votes again`);
     return true;
   }
 
   /** Marks the local data as wrong: this server neither votes nor serves until a snapshot has replaced it. */
   giveUp(leader?: number): void {
     this.#leader = leader;
-    this.#known.isUnknown = this.mustKeep = true;
-    this.#known.replacement.cause = 'wrong';
+    this.#local.isUnknown = this.mustKeep = true;
+    this.#local.replacement.cause = 'wrong';
   }
 }

@@ -11,7 +11,7 @@ import type { LearnerProgress } from './leading/learner-progress.ts';
 import { invariant } from '../base/invariant.ts';
 import type { MemberState } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
-import type { Term } from './zab.ts';
+import type { RoleOwner } from './zab.ts';
 
 /** Upper bound of history ids, so that they fit the zxid field of a packet. */
 const idLimit = 2 ** 40;
@@ -24,19 +24,19 @@ const whatToDo =
 export const historyIdStatus = { accept: 0, commit: 1, refused: 2 } as const;
 
 export class HistoryIdentity {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #disk: ZabDisk;
-  readonly #term: Term;
+  readonly #node: RoleOwner;
   readonly #random: () => number;
   /** The history id: 0 if there is none, negative while only accepted, positive once committed. */
   #id: number;
   /** Voters that this server, while trying to lead, rejected for a different history id: their id, and when. */
   readonly #others = new Map<number, { readonly number: number; readonly at: number }>();
 
-  constructor(known: MemberState, disk: ZabDisk, term: Term, id: number, random: () => number) {
-    this.#known = known;
+  constructor(local: MemberState, disk: ZabDisk, node: RoleOwner, id: number, random: () => number) {
+    this.#local = local;
     this.#disk = disk;
-    this.#term = term;
+    this.#node = node;
     this.#id = id;
     this.#random = random;
   }
@@ -66,7 +66,7 @@ export class HistoryIdentity {
 
   /** After a quorum of ACKEPOCH: adopts an existing history id or generates one, stores it, then calls `then`. */
   choose(promised: readonly LearnerProgress[], then: () => void): void {
-    const { epochs, quorums, options } = this.#known;
+    const { epochs, quorums, options } = this.#local;
     const keeping = promised.filter(({ historyId }) => historyId !== undefined);
     const counting = [this.#id, ...keeping.map(({ historyId }) => historyId!)].find((id) => id > 0);
     const accepted = [
@@ -90,12 +90,12 @@ export class HistoryIdentity {
    * server must not lead.
    */
   refused(sid: number, signedId: number, isServing: boolean): boolean {
-    const { quorums } = this.#known;
+    const { quorums } = this.#local;
     const isVoter = quorums.isVoter(sid);
-    const facts = { sid, history: signedId.toString(16), own: this.number.toString(16) };
-    this.#log(`rejected server ${sid}: history id differs`, facts);
+    const fields = { sid, history: signedId.toString(16), own: this.number.toString(16) };
+    this.#log(`rejected server ${sid}: history id differs`, fields);
     if (isServing || !isVoter) return false;
-    this.#others.set(sid, { number: signedId, at: this.#known.now });
+    this.#others.set(sid, { number: signedId, at: this.#local.now });
     if (!quorums.isQuorum((voter) => this.#others.get(voter)?.number === signedId)) return false;
     this.#giveUpVote('this server stops voting: its history id differs from that of a quorum');
     return true;
@@ -106,7 +106,7 @@ export class HistoryIdentity {
    * server wait for a quorum again, and two healthy servers could alternate in that forever.
    */
   wasRefused(sid: number): boolean {
-    const { now, options } = this.#known;
+    const { now, options } = this.#local;
     return now - (this.#others.get(sid)?.at ?? -Infinity) < 2 * options.initLimitMs;
   }
 
@@ -132,21 +132,21 @@ export class HistoryIdentity {
    * up its vote only if other followers confirm that, because any briefly elected server could make the claim.
    */
   leaveForeignLeader(leader: number, number: number, isEstablished: boolean): void {
-    const facts = { leader, history: number.toString(16), own: this.number.toString(16) };
-    if (isEstablished && this.#term.election.hasJoinedOthers)
-      this.#giveUpVote('this server stops voting: its history id differs from that of the ensemble', facts);
-    else this.#log('rejected the elected leader: history id differs', facts);
-    this.#term.leaveFor(this.#known.options.initLimitMs, `leader ${leader} has a different history id`);
+    const fields = { leader, history: number.toString(16), own: this.number.toString(16) };
+    if (isEstablished && this.#node.election.hasJoinedOthers)
+      this.#giveUpVote('this server stops voting: its history id differs from that of the ensemble', fields);
+    else this.#log('rejected the elected leader: history id differs', fields);
+    this.#node.leaveFor(this.#local.options.initLimitMs, `leader ${leader} has a different history id`);
   }
 
-  #giveUpVote(what: string, facts: Readonly<Record<string, string | number>> = {}): void {
-    this.#known.isUnknown = true;
-    this.#log(what, facts);
+  #giveUpVote(what: string, fields: Readonly<Record<string, string | number>> = {}): void {
+    this.#local.isUnknown = true;
+    this.#log(what, fields);
   }
 
   /** Logs a history id mismatch. Rate-limited, because it recurs at every reconnect. */
-  #log(what: string, facts: Readonly<Record<string, string | number>>): void {
-    const ids = 'own' in facts ? ` (ours ${facts.own}, theirs ${facts.history})` : '';
-    this.#known.repeated.write(this.#known.now, what, 'error', `${what}${ids}. ${whatToDo}`, facts);
+  #log(what: string, fields: Readonly<Record<string, string | number>>): void {
+    const ids = 'own' in fields ? ` (ours ${fields.own}, theirs ${fields.history})` : '';
+    this.#local.repeated.write(this.#local.now, what, 'error', `${what}${ids}. ${whatToDo}`, fields);
   }
 }

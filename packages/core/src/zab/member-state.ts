@@ -27,7 +27,7 @@ export interface ZabStart {
   readonly isEmpty: boolean;
 }
 
-type Facts = EnsembleNote['facts'];
+type Fields = EnsembleNote['fields'];
 
 export class MemberState {
   readonly options: EnsembleOptions;
@@ -49,7 +49,7 @@ export class MemberState {
   readonly trace: DecisionTrace;
   readonly stats: ZabStats;
   /** Rate-limited log, for lines that untrusted peers can trigger. */
-  readonly repeated = new RepeatedNotes((level, message, facts) => this.note(level, message, facts));
+  readonly repeated = new RepeatedNotes((level, message, fields) => this.note(level, message, fields));
 
   constructor(options: EnsembleOptions, configuration: Configuration, start: ZabStart, host: Host) {
     this.options = options;
@@ -89,7 +89,7 @@ export class MemberState {
     this.trace.add(step, sid, after, to, this.now, this.wall);
   }
 
-  note(level: EnsembleNote['level'], message: string, facts?: Facts): void {
-    this.#host.note({ kind: 'ensemble', level, message, ...(facts && { facts }) });
+  note(level: EnsembleNote['level'], message: string, fields?: Fields): void {
+    this.#host.note({ kind: 'ensemble', level, message, ...(fields && { fields }) });
   }
 }

@@ -4,13 +4,13 @@ import type { Divergence } from './divergence.ts';
 import type { HistoryIdentity } from './history-identity.ts';
 import type { MemberState } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
-import type { Application, Role, Term } from './zab.ts';
+import type { Application, Role, RoleOwner } from './zab.ts';
 import type { Roster } from './roster.ts';
 
 export interface RoleParts {
-  readonly known: MemberState;
+  readonly local: MemberState;
   readonly disk: ZabDisk;
-  readonly term: Term;
+  readonly node: RoleOwner;
   readonly app: Application;
   /** Tracks the history id, which tells this ensemble's data from that of any other ensemble. */
   readonly identity: HistoryIdentity;

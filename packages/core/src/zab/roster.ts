@@ -13,14 +13,14 @@ import type { LearnerProgress } from './leading/learner-progress.ts';
 import type { ZabDisk } from './zab-disk.ts';
 
 export class Roster {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #disk: ZabDisk;
   readonly #newKey: string;
   #record: RosterRecord;
 
   /** `newKey` becomes the ensemble's secret for session passwords if this server leads before it has received one. */
-  constructor(known: MemberState, disk: ZabDisk, record = emptyRoster, newKey = '') {
-    this.#known = known;
+  constructor(local: MemberState, disk: ZabDisk, record = emptyRoster, newKey = '') {
+    this.#local = local;
     this.#disk = disk;
     this.#record = record;
     this.#newKey = newKey;
@@ -40,19 +40,19 @@ export class Roster {
 
   /** False while a member runs Apache ZooKeeper, or has not joined a Corral leader yet. */
   get isAllCorral(): boolean {
-    for (const sid of this.#known.quorums.committed.config.members.keys())
+    for (const sid of this.#local.quorums.committed.config.members.keys())
       if (!this.#record.corral.includes(sid)) return false;
     return true;
   }
 
   /** On a leader: updates the roster from the learners' ACKEPOCH packets. Returns whether it changed. */
   call(learners: readonly LearnerProgress[]): boolean {
-    const { options, quorums } = this.#known;
+    const { options, quorums } = this.#local;
     const corral = new Set([options.sid, ...this.#record.corral.filter((sid) => quorums.knows(sid))]);
-    for (const { sid, make, isGone } of learners) {
+    for (const { sid, software, isGone } of learners) {
       if (isGone || sid < 0) continue;
-      if (make === 'corral') corral.add(sid);
-      else if (make === 'apache') corral.delete(sid);
+      if (software === 'corral') corral.add(sid);
+      else if (software === 'apache') corral.delete(sid);
     }
     const keys = [...learners].sort((a, b) => b.currentEpoch - a.currentEpoch).map(({ key }) => key);
     const key = [this.key, ...keys].find((one) => one !== '') ?? this.#newKey;

@@ -3,7 +3,7 @@
 
 import type { EnsembleNote } from '../contract/effects.ts';
 
-type Facts = NonNullable<EnsembleNote['facts']>;
+type Fields = NonNullable<EnsembleNote['fields']>;
 
 /** Length of the rate limit window. */
 const pauseMs = 60_000;
@@ -19,10 +19,10 @@ const isSuppressed = (logged: readonly string[], text: string, often: Often): bo
   often === 'distinct' ? logged.length >= burstMax || logged.includes(text) : logged.length >= often;
 
 export class RepeatedNotes {
-  readonly #note: (level: EnsembleNote['level'], message: string, facts: Facts) => void;
+  readonly #note: (level: EnsembleNote['level'], message: string, fields: Fields) => void;
   readonly #kinds = new Map<string, { since: number; logged: string[]; suppressed: number }>();
 
-  constructor(note: (level: EnsembleNote['level'], message: string, facts: Facts) => void) {
+  constructor(note: (level: EnsembleNote['level'], message: string, fields: Fields) => void) {
     this.#note = note;
   }
 
@@ -35,12 +35,12 @@ export class RepeatedNotes {
     kind: string,
     level: EnsembleNote['level'],
     message: string,
-    facts: Facts = {},
+    fields: Fields = {},
     often: Often = 1,
   ): void {
     const known = this.#kinds.get(kind);
     const isRecent = known !== undefined && now - known.since < pauseMs;
-    const text = often === 'distinct' ? message + JSON.stringify(facts) : '';
+    const text = often === 'distinct' ? message + JSON.stringify(fields) : '';
     if (isRecent && isSuppressed(known.logged, text, often)) return void known.suppressed++;
     if (isRecent) known.logged.push(text);
     else {
@@ -48,7 +48,7 @@ export class RepeatedNotes {
       this.#kinds.set(kind, { since: now, logged: [text], suppressed: 0 });
     }
     const suppressed = isRecent ? 0 : (known?.suppressed ?? 0);
-    this.#note(level, message, suppressed > 0 ? { ...facts, alsoBefore: suppressed } : facts);
+    this.#note(level, message, suppressed > 0 ? { ...fields, alsoBefore: suppressed } : fields);
   }
 
   #hasRoom(now: number): boolean {
@@ -58,9 +58,9 @@ export class RepeatedNotes {
   }
 
   /** Logs a message about a retried operation: always while `tries` is at most 1, then rate-limited. */
-  try(now: number, level: EnsembleNote['level'], message: string, tries: number, facts: Facts = {}): void {
-    if (tries <= 1) this.#note(level, message, facts);
-    else this.write(now, message.replace(/\d+/g, ''), level, message, { ...facts, tries });
+  try(now: number, level: EnsembleNote['level'], message: string, tries: number, fields: Fields = {}): void {
+    if (tries <= 1) this.#note(level, message, fields);
+    else this.write(now, message.replace(/\d+/g, ''), level, message, { ...fields, tries });
   }
 
   /** Resets the rate limit for one kind of log message. */

@@ -36,12 +36,12 @@ test('a proposed configuration that is in no log does not come back at a later s
   const members = new Map([...cluster.config.members].slice(1));
   new ConfigFiles(leader.files, '/data').write('next', { version: zxidOf(2, 1), members });
   restartAll(cluster).connect().create('/b');
-  expect(restartAll(cluster).zab.known.quorums.committed.voters).toEqual([1, 2, 3]);
+  expect(restartAll(cluster).zab.local.quorums.committed.voters).toEqual([1, 2, 3]);
 });
 
 test.each([zxidOf(1, 9), zxidOf(2, 0)])('a COMMIT of %d, between two epochs, commits nothing new', (between) => {
   const { leader, follower } = used();
-  const payload = leader.zab.known.history.at(0)!.payload.slice();
+  const payload = leader.zab.local.history.at(0)!.payload.slice();
   new DataView(payload.buffer).setBigInt64(12, BigInt(zxidOf(2, 1)));
   send(leader, follower, [
     [packetTypes.proposal, zxidOf(2, 1), payload],
@@ -74,9 +74,9 @@ test('a snapshot labeled with an epoch start is not replaced by one that lacks i
   const { cluster, follower } = used();
   for (const node of cluster.nodes.values()) node.stop();
   follower.start();
-  const parts = { known: follower.zab.known, app: follower.member };
-  parts.known.history.reset(zxidOf(2, 0));
-  parts.known.history.commit(zxidOf(2, 0));
+  const parts = { local: follower.zab.local, app: follower.member };
+  parts.local.history.reset(zxidOf(2, 0));
+  parts.local.history.commit(zxidOf(2, 0));
   checkKeepsCommitted(parts, 3, zxidOf(1, 2));
   expect(() => checkKeepsCommitted(parts, 3, zxidOf(1, 1))).toThrow(/would discard committed/);
 });

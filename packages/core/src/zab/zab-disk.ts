@@ -15,7 +15,7 @@ const keys = { acceptedEpoch: 'accepted', currentEpoch: 'current', historyId: 'h
 
 export interface ZabDiskParts {
   readonly host: EnsembleHost;
-  readonly known: MemberState;
+  readonly local: MemberState;
   readonly app: Application;
   readonly divergence: Divergence;
   /** Nothing is on disk: a snapshot has to come before the first log record. */
@@ -31,16 +31,16 @@ export interface ZabDiskParts {
 
 export class ZabDisk {
   readonly #parts: ZabDiskParts;
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #ops = new DiskOps();
   readonly batches: LogBatches;
-  #needsBase: boolean;
+  #needsSnapshot: boolean;
 
   constructor(parts: ZabDiskParts) {
     const { host, accepted } = parts;
     this.#parts = parts;
-    this.#known = parts.known;
-    this.#needsBase = parts.isEmpty;
+    this.#local = parts.local;
+    this.#needsSnapshot = parts.isEmpty;
     this.batches = new LogBatches(
       {
         probe: host.probe,
@@ -52,7 +52,7 @@ export class ZabDisk {
         accepted(zxid);
         if (this.batches.idle) this.#ops.logged();
       },
-      () => this.#known.history.base,
+      () => this.#local.history.base,
     );
   }
 
@@ -66,8 +66,8 @@ export class ZabDisk {
   }
 
   /** Cancels the previous role's pending callbacks for disk operations. */
-  nextTerm(): void {
-    this.#ops.nextTerm();
+  roleChanged(): void {
+    this.#ops.roleChanged();
   }
 
   finished(op: DiskOp): void {
@@ -82,10 +82,10 @@ export class ZabDisk {
   /** Appends a transaction that arrived as bytes to history and log; `payload` is copied. */
   log(zxid: Zxid, payload: Uint8Array): Entry {
     const out = this.batches.log(zxid);
-    this.#known.stats.proposalsReceived++;
+    this.#local.stats.proposalsReceived++;
     const start = this.#parts.frame(out, payload);
     const entry = { zxid, payload: out.bytes.subarray(start, start + payload.length) };
-    this.#known.history.append(entry);
+    this.#local.history.append(entry);
     return entry;
   }
 
@@ -100,12 +100,12 @@ export class ZabDisk {
    * restart would restore it too, and the others may need it for a quorum.
    */
   enterEpoch(epoch: Epoch, then: () => void): void {
-    this.writeEpoch('currentEpoch', epoch, then, () => (this.#known.isUnknown = false));
+    this.writeEpoch('currentEpoch', epoch, then, () => (this.#local.isUnknown = false));
   }
 
   /** Writes an epoch file. Once it is durable, `record` always runs; `then` runs only if the role is unchanged. */
   writeEpoch(file: EpochFile, value: number, then: () => void, record: () => void = nothing): void {
-    const { accepted, current } = this.#known.epochs;
+    const { accepted, current } = this.#local.epochs;
     if (file === 'acceptedEpoch') invariant(value > accepted, 'acceptedEpoch only increases', { value, accepted });
     if (file === 'currentEpoch')
       invariant(value >= current && value <= accepted, 'currentEpoch only grows, up to acceptedEpoch', {
@@ -113,7 +113,7 @@ export class ZabDisk {
         accepted,
       });
     const op = this.#ops.start(() => {
-      this.#known.epochs[keys[file]] = value;
+      this.#local.epochs[keys[file]] = value;
       record();
     }, then);
     this.#parts.host.writeEpoch(op, file, value);
@@ -130,10 +130,10 @@ export class ZabDisk {
   /** Truncates the history after `zxid`, if possible. The caller must check `history.last` in `then`. */
   truncate(zxid: Zxid, then: () => void): void {
     invariant(this.batches.idle, 'a log is not truncated while it is written', { zxid });
-    const { history } = this.#known;
+    const { history } = this.#local;
     const isInMemory = zxid >= history.base;
     const mustReload = !isInMemory || zxid < this.#parts.app.applied;
-    const goOn = this.#ops.inThisTerm(then);
+    const goOn = this.#ops.inThisRole(then);
     const op = this.#ops.start(
       () => {
         if (isInMemory) history.cut(zxid);
@@ -151,7 +151,7 @@ export class ZabDisk {
   #reload(then: () => void): void {
     const reload = this.#parts.app.reload();
     const op = this.#ops.start(() => {
-      this.#known.restoreHistory(reload.adopt());
+      this.#local.restoreHistory(reload.adopt());
       this.#parts.replaced();
     }, then);
     this.#parts.host.reload(op, () => reload.makeTarget());
@@ -161,11 +161,11 @@ export class ZabDisk {
   install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void): void {
     invariant(this.batches.idle, 'a history is not replaced while it is written', { zxid });
     const { host, divergence } = this.#parts;
-    const { history, replacement } = this.#known;
+    const { history, replacement } = this.#local;
     const adopt = (): void => {
       snapshot.adopt();
       history.reset(zxid);
-      this.#needsBase = false;
+      this.#needsSnapshot = false;
       replacement.cause = replacement.uncut = undefined;
       divergence.replaced();
       this.#parts.replaced();
@@ -176,9 +176,9 @@ export class ZabDisk {
   }
 
   /** Writes an empty snapshot if there is none, because recovery refuses a log without a snapshot. */
-  secureBase(then: () => void): void {
-    if (!this.#needsBase) return then();
-    const op = this.#ops.start(() => (this.#needsBase = false), then);
+  ensureSnapshot(then: () => void): void {
+    if (!this.#needsSnapshot) return then();
+    const op = this.#ops.start(() => (this.#needsSnapshot = false), then);
     this.#parts.host.installSnapshot(op, this.#parts.app.snapshot('file'), undefined);
   }
 }

@@ -122,7 +122,7 @@ test('every member serves a client whose last zxid is the start of an epoch, unl
   for (const node of cluster.nodes.values()) node.replica = { localSessionsEnabled: true };
   cluster.start();
   const leader = cluster.elect();
-  const epoch = BigInt(leader.zab.known.epochs.current);
+  const epoch = BigInt(leader.zab.local.epochs.current);
   const isRefused = (lastZxidSeen: bigint) =>
     [...cluster.nodes.values()].map((node) => node.connect({ lastZxidSeen }).isClosed);
   expect(isRefused(epoch << 32n)).toEqual([false, false, false, false]);

@@ -23,7 +23,7 @@ import { Ports } from './ports.ts';
 import { JoinBackoff } from './join-backoff.ts';
 import type { RoleParts, Roles } from './role-parts.ts';
 import { ZabDisk } from './zab-disk.ts';
-import type { Application, EnsembleOptions, Role, Term } from './zab.ts';
+import type { Application, EnsembleOptions, Role, RoleOwner } from './zab.ts';
 import { Roster } from './roster.ts';
 
 export interface ZabParts {
@@ -44,8 +44,8 @@ export const ownRoles: Roles = {
 
 export type ZabState = 'looking' | Role['kind'] | 'leaving';
 
-export class ZabNode implements Term {
-  readonly known: MemberState;
+export class ZabNode implements RoleOwner {
+  readonly local: MemberState;
   readonly disk: ZabDisk;
   readonly election: Election;
   readonly guards: Guards;
@@ -74,14 +74,14 @@ export class ZabNode implements Term {
     this.#roles = roles;
     this.configuration = new Configuration(options, (which, config) => {
       this.disk.writeConfig(which, config);
-      this.#elector.mesh.configured(this.known.now);
+      this.#elector.mesh.configured(this.local.now);
     });
-    const known = (this.known = new MemberState(options, this.configuration, start, host));
-    const divergence = new Divergence(known, this);
+    const local = (this.local = new MemberState(options, this.configuration, start, host));
+    const divergence = new Divergence(local, this);
     if (start.isSuspect === true) divergence.giveUp();
     this.disk = new ZabDisk({
       host,
-      known,
+      local,
       app,
       divergence,
       frame,
@@ -90,12 +90,12 @@ export class ZabNode implements Term {
       accepted: (zxid) => this.#role?.accepted(zxid),
       replaced: () => this.#matchHistory(),
     });
-    const identity = new HistoryIdentity(known, this.disk, this, start.epochs.historyId ?? 0, random);
-    this.roster = new Roster(known, this.disk, start.roster, start.newKey);
-    this.#parts = { known, disk: this.disk, term: this, app, identity, roster: this.roster, divergence };
+    const identity = new HistoryIdentity(local, this.disk, this, start.epochs.historyId ?? 0, random);
+    this.roster = new Roster(local, this.disk, start.roster, start.newKey);
+    this.#parts = { local, disk: this.disk, node: this, app, identity, roster: this.roster, divergence };
     this.#backoff = new JoinBackoff(random, options.initLimitMs);
     this.#elector = new Elector({
-      known,
+      local,
       host,
       random,
       nextDial: () => ++this.#dials,
@@ -133,14 +133,14 @@ export class ZabNode implements Term {
 
   /** True when the disk is idle and every proposal is committed. */
   get isSettled(): boolean {
-    return this.disk.isIdle && (!this.isServing || this.known.history.committed === this.known.history.last);
+    return this.disk.isIdle && (!this.isServing || this.local.history.committed === this.local.history.last);
   }
 
   // Role changes.
 
   start(): void {
     this.#matchHistory();
-    this.#backoff.suspend(this.known.now, 0);
+    this.#backoff.suspend(this.local.now, 0);
     this.#look();
   }
 
@@ -148,27 +148,27 @@ export class ZabNode implements Term {
     invariant(this.#role === undefined, 'a server with a role does not look for a leader');
     this.#state = 'looking';
     this.leaderSid = undefined;
-    this.#lookingSince = this.known.now;
-    this.known.stats.elections++;
-    this.known.repeated.try(this.known.now, 'info', 'looking for a leader', this.#backoff.count);
+    this.#lookingSince = this.local.now;
+    this.local.stats.elections++;
+    this.local.repeated.try(this.local.now, 'info', 'looking for a leader', this.#backoff.count);
     this.#elector.look();
   }
 
   #elected(vote: Vote): void {
-    this.known.stats.probe.measured?.('election_time', this.known.now - this.#lookingSince);
+    this.local.stats.probe.measured?.('election_time', this.local.now - this.#lookingSince);
     this.#begin(vote.leader);
   }
 
   #begin(leader: number): void {
-    const { sid, peerType } = this.known.options;
+    const { sid, peerType } = this.local.options;
     if (this.#isReadOnly) {
       this.#isReadOnly = false;
       this.#app.stop();
     }
-    this.disk.nextTerm();
+    this.disk.roleChanged();
     this.leaderSid = leader;
     // A voter of the committed or the proposed configuration follows, because commits need quorums of both.
-    const isObserver = !this.known.quorums.isVoter(sid) && (this.known.quorums.knows(sid) || peerType === 'observer');
+    const isObserver = !this.local.quorums.isVoter(sid) && (this.local.quorums.knows(sid) || peerType === 'observer');
     const kind = isObserver ? 'observing' : 'following';
     const role = leader === sid ? this.#roles.leader(this.#parts) : this.#roles.learner(this.#parts, leader, kind);
     this.#enter(role.kind, role);
@@ -182,19 +182,19 @@ export class ZabNode implements Term {
     invariant(this.#role === undefined, 'a server has one role at a time', { state, before: this.#state });
     this.#state = state;
     this.#role = role;
-    this.election.settled(state, this.leaderSid ?? this.known.options.sid);
-    const { known } = this;
-    const took = Math.round(known.now - this.#lookingSince);
-    const facts = { leader: this.leaderSid ?? -1, zxid: formatZxid(known.history.last), epoch: known.epochs.current };
-    known.repeated.try(known.now, 'info', `${state}: elected in ${took} ms`, this.#backoff.count, facts);
+    this.election.settled(state, this.leaderSid ?? this.local.options.sid);
+    const { local } = this;
+    const took = Math.round(local.now - this.#lookingSince);
+    const fields = { leader: this.leaderSid ?? -1, zxid: formatZxid(local.history.last), epoch: local.epochs.current };
+    local.repeated.try(local.now, 'info', `${state}: elected in ${took} ms`, this.#backoff.count, fields);
   }
 
   established(state: Role['kind'], epoch: Epoch): void {
     invariant(this.#role?.kind === state && !this.#isReadOnly, 'only the current role is established');
-    this.known.established(state, epoch);
+    this.local.established(state, epoch);
     this.election.established(epoch);
     this.#backoff.clear();
-    this.known.note('info', `${state}: established, clients are served`, { epoch, leader: this.leaderSid ?? -1 });
+    this.local.note('info', `${state}: established, clients are served`, { epoch, leader: this.leaderSid ?? -1 });
   }
 
   leave(reason: string, designated?: number, level: 'info' | 'warn' = 'warn'): void {
@@ -202,17 +202,17 @@ export class ZabNode implements Term {
     if (role === undefined) return;
     const message = `${this.#state} ends: ${reason}`;
     if (role.isServing) {
-      this.known.stats.servedUntil = this.known.now;
-      this.known.note(level, message);
+      this.local.stats.servedUntil = this.local.now;
+      this.local.note(level, message);
     } else {
-      this.#backoff.add(this.known.now);
-      this.known.repeated.try(this.known.now, level, message, this.#backoff.count);
+      this.#backoff.add(this.local.now);
+      this.local.repeated.try(this.local.now, level, message, this.#backoff.count);
     }
     this.#role = undefined;
     this.#state = 'leaving';
     // Skip the election for a designated successor only once in a row: one that never leads would trap this server.
     this.#designated = role.isServing || this.#designated === undefined ? designated : undefined;
-    this.disk.nextTerm();
+    this.disk.roleChanged();
     this.election.left();
     role.end();
     this.#app.stop();
@@ -222,12 +222,12 @@ export class ZabNode implements Term {
 
   /** Ends the role as planned. Follows the successor if there is one, or else stays out of elections for `backoffMs`. */
   resign(reason: string, backoffMs: number, successor?: number): void {
-    this.#backoff.suspend(this.known.now, successor === undefined || backoffMs === Infinity ? backoffMs : 0);
+    this.#backoff.suspend(this.local.now, successor === undefined || backoffMs === Infinity ? backoffMs : 0);
     this.leave(reason, successor, 'info');
   }
 
   leaveFor(backoffMs: number, reason: string): void {
-    this.#backoff.backOff(this.known.now, backoffMs);
+    this.#backoff.backOff(this.local.now, backoffMs);
     this.leave(reason);
   }
 
@@ -238,9 +238,9 @@ export class ZabNode implements Term {
 
   /** Starts the next election or role, once the disk is idle and the backoff has passed. */
   #continueWhenIdle(): void {
-    if (this.#state !== 'leaving' || !this.disk.isIdle || this.known.now < this.#backoff.until) return;
-    this.#lookingSince = this.known.now;
-    if (!this.known.quorums.isVoter(this.#designated ?? -1)) this.#designated = undefined;
+    if (this.#state !== 'leaving' || !this.disk.isIdle || this.local.now < this.#backoff.until) return;
+    this.#lookingSince = this.local.now;
+    if (!this.local.quorums.isVoter(this.#designated ?? -1)) this.#designated = undefined;
     if (this.#designated === undefined) this.#look();
     else this.#begin(this.#designated);
   }
@@ -251,14 +251,14 @@ export class ZabNode implements Term {
     if (hasMovedOn && notification.state === 'looking' && awaitsEpoch(this.#role, from))
       this.leave(`the expected leader (server ${from}) is in state LOOKING`);
     const isLooking = this.#state === 'looking';
-    if (isLooking && notification.leader === this.known.options.sid && this.#parts.identity.wasRefused(from)) return;
-    if (notification.state === 'looking' && this.known.quorums.isVoter(from)) this.#backoff.cutShort();
-    if (isLooking && this.#parts.divergence.received(from, notification)) this.election.look(this.known.now);
-    this.election.receive(from, notification, this.known.now);
+    if (isLooking && notification.leader === this.local.options.sid && this.#parts.identity.wasRefused(from)) return;
+    if (notification.state === 'looking' && this.local.quorums.isVoter(from)) this.#backoff.cutShort();
+    if (isLooking && this.#parts.divergence.received(from, notification)) this.election.look(this.local.now);
+    this.election.receive(from, notification, this.local.now);
   }
 
   didNotLead(sid: number, wasReached: boolean, costMs: number): void {
-    this.election.didNotLead(sid, wasReached, costMs, this.known.now);
+    this.election.didNotLead(sid, wasReached, costMs, this.local.now);
   }
 
   // Changes of the ensemble configuration.
@@ -269,15 +269,15 @@ export class ZabNode implements Term {
   }
 
   #matchHistory(): void {
-    this.configuration.forgetBeyond(this.known.history.last, () => newestConfigIn(this.known.history, this.#app));
+    this.configuration.forgetBeyond(this.local.history.last, () => newestConfigIn(this.local.history, this.#app));
     this.#app.configured();
   }
 
   /** Adopts a newer configuration from a notification, but only while LOOKING. Returns whether it did. */
   #adoptNewerConfig(config: EnsembleConfig): boolean {
-    if (!this.known.options.reconfigEnabled || this.#state !== 'looking') return false;
+    if (!this.local.options.reconfigEnabled || this.#state !== 'looking') return false;
     this.configuration.adoptUnconfirmed(config);
-    this.#elector.mesh.configured(this.known.now);
+    this.#elector.mesh.configured(this.local.now);
     return true;
   }
 
@@ -287,7 +287,7 @@ export class ZabNode implements Term {
     if (input.kind === 'initialize' || input.kind === 'acceptConfig') this.guards.lift(input);
     else if (input.kind === 'sendLabels') sendLabels(this.role, this.roster, input);
     else if (input.kind === 'dialFailed') {
-      this.#elector.mesh.dialFailed(input.dial, input.reason, this.known.now);
+      this.#elector.mesh.dialFailed(input.dial, input.reason, this.local.now);
       this.#role?.dialFailed(input.dial, input.reason);
     } else if (input.kind === 'diskDone') {
       this.disk.finished(input.op);
@@ -316,15 +316,15 @@ export class ZabNode implements Term {
     this.#continueWhenIdle();
     this.#elector.tick();
     this.#role?.tick();
-    this.#ports.tick(this.known.now);
-    if (this.known.now < this.#readOnlyAt) return;
+    this.#ports.tick(this.local.now);
+    if (this.local.now < this.#readOnlyAt) return;
     this.#isReadOnly = true;
     this.#app.serveReadOnly();
   }
 
   /** When read-only mode begins. A state that may be wrong is never served. */
   get #readOnlyAt(): number {
-    const { options, replacement } = this.known;
+    const { options, replacement } = this.local;
     const mayRead = options.readOnlyEnabled && this.#state === 'looking' && !this.#isReadOnly;
     return mayRead && replacement.cause !== 'wrong' ? this.#lookingSince + readOnlyAfterMs(options.tickMs) : Infinity;
   }
@@ -335,7 +335,7 @@ export class ZabNode implements Term {
 
   /** Time of this member's next timeout, when it needs a `tick` input. */
   get deadline(): number {
-    const backOff = this.#state === 'leaving' && this.#backoff.until > this.known.now ? this.#backoff.until : Infinity;
+    const backOff = this.#state === 'leaving' && this.#backoff.until > this.local.now ? this.#backoff.until : Infinity;
     return Math.min(this.#elector.deadline, this.#role?.deadline ?? Infinity, this.#readOnlyAt, backOff);
   }
 

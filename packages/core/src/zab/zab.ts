@@ -177,7 +177,7 @@ export interface Application {
 }
 
 /** Callbacks from the current role (leader or learner) to the `ZabNode` that runs it. */
-export interface Term {
+export interface RoleOwner {
   /** Asks the host for a `turn` input (a new event loop turn), after the pending inputs. */
   requestTurn(): void;
   /** Connects to a member's quorum port. Returns the dial id that `opened` or `dialFailed` will carry. */
@@ -201,7 +201,7 @@ export interface Term {
   readonly election: Pick<Election, 'lookedAt' | 'hasJoinedOthers'>;
 }
 
-/** A leader, follower or observer, for the duration of one term. */
+/** A leader, follower or observer, until it looks for a leader again. */
 export interface Role {
   readonly kind: 'leading' | 'following' | 'observing';
   readonly isServing: boolean;

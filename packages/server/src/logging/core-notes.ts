@@ -61,7 +61,7 @@ export function reporterOf(logger: Logger): (note: Note) => void {
       case 'softQuotaExceeded':
         return exceeded.write(performance.now(), note.path, 'warn', 'soft quota exceeded', { path: note.path });
       case 'ensemble':
-        return logger[note.level](note.facts ?? {}, note.message);
+        return logger[note.level](note.fields ?? {}, note.message);
     }
   };
 }

@@ -4,7 +4,7 @@ import type { Probe, ZabNode } from '@corral/core';
 import type { Metrics } from './registry.ts';
 
 /** Copies the Zab node's counters into the metrics registry. Called on each scrape. */
-export function copyMemberCounters({ known: { stats } }: ZabNode, metrics: Metrics): void {
+export function copyMemberCounters({ local: { stats } }: ZabNode, metrics: Metrics): void {
   metrics.counter('looking_count').value = stats.elections;
   metrics.counter('proposal_count').value = stats.proposals;
   metrics.counter('prep_processor_request_queued').value = stats.proposals;

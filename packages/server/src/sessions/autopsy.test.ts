@@ -131,7 +131,7 @@ describe('an ensemble', () => {
     };
     whileAway(missed);
     expect(verdictOf(views(missed.session, one.sid)).cause).toBe('closed');
-    Object.assign(leader.zab.known.options, { forceSnapshotSync: true });
+    Object.assign(leader.zab.local.options, { forceSnapshotSync: true });
     whileAway(unseen);
     expect(verdictOf(views(unseen.session, one.sid)).reason).toBe('partial');
     expect(verdictOf(views(unseen.session, one.sid, other.sid)).cause).toBe('closed');

@@ -170,7 +170,7 @@ export class SessionHistory implements SessionProbe {
     if (session === undefined) return;
     const record = this.#open(id, session.timeoutMs);
     const { zab } = engine;
-    const isOfThisLeader = zab?.isServing === true && epochOf(zxid) === zab.known.epochs.current;
+    const isOfThisLeader = zab?.isServing === true && epochOf(zxid) === zab.local.epochs.current;
     const leader = zab === undefined ? 0 : isOfThisLeader ? (zab.leaderSid ?? null) : null;
     // Match this server's expiry proposal by its time: one proposed in an earlier epoch may never have committed.
     const isOwn = how === 'expired' && record.expiry !== undefined && Math.abs(record.expiry.at - wall) < 100;

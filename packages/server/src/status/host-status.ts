@@ -158,7 +158,7 @@ export class HostStatus implements ServerStatus {
   /** The last zxid. A synced member reports at least its epoch's first zxid, since it has all earlier history. */
   lastZxid(): number {
     const { lastZxid } = this.#view.tree;
-    return this.#zab?.isServing === true ? Math.max(lastZxid, zxidOf(this.#zab.known.epochs.current, 0)) : lastZxid;
+    return this.#zab?.isServing === true ? Math.max(lastZxid, zxidOf(this.#zab.local.epochs.current, 0)) : lastZxid;
   }
 
   ensemble(): EnsembleStatus | undefined {
@@ -337,7 +337,7 @@ export class HostStatus implements ServerStatus {
 
   resetServerStats(): void {
     this.#view.stats.reset();
-    this.#zab?.known.stats.reset();
+    this.#zab?.local.stats.reset();
     this.#words = 0;
   }
 

@@ -5,8 +5,8 @@ import type { EnsembleStatus, GuardStatus, LearnerStatus } from './server-status
 import type { RoleGaugeName } from '../metrics/table.ts';
 
 export function memberStatus(zab: ZabNode, step: (input: InputBody) => void): EnsembleStatus {
-  const { known, leaderSid } = zab;
-  const { options, quorums, epochs } = known;
+  const { local, leaderSid } = zab;
+  const { options, quorums, epochs } = local;
   return {
     sid: options.sid,
     config: quorums.committed.config,
@@ -18,16 +18,16 @@ export function memberStatus(zab: ZabNode, step: (input: InputBody) => void): En
     currentEpoch: epochs.current,
     learners: learnersOf(zab),
     guards: guardStatus(zab, step),
-    decision: (zxid) => zab.known.trace.find(zxid as Parameters<typeof zab.known.trace.find>[0]),
+    decision: (zxid) => zab.local.trace.find(zxid as Parameters<typeof zab.local.trace.find>[0]),
   };
 }
 
-function guardStatus({ known, guards }: ZabNode, step: (input: InputBody) => void): GuardStatus {
+function guardStatus({ local, guards }: ZabNode, step: (input: InputBody) => void): GuardStatus {
   return {
     status: () => ({
-      hasVote: !known.isUnknown && known.quorums.isVoter(known.options.sid),
+      hasVote: !local.isUnknown && local.quorums.isVoter(local.options.sid),
       hasData: guards.hasData,
-      historyId: known.epochs.historyId ?? 0,
+      historyId: local.epochs.historyId ?? 0,
       obstacles: guards.obstacles,
     }),
     initialize(emptyObservers, dryRun) {
@@ -60,8 +60,8 @@ function phaseOf({ role }: ZabNode): EnsembleStatus['phase'] {
 }
 
 function learnersOf(zab: ZabNode): LearnerStatus[] {
-  const { role, known } = zab;
-  const { now, wall } = known;
+  const { role, local } = zab;
+  const { now, wall } = local;
   if (role?.kind !== 'leading') return [];
   return [...role.learners.values()]
     .filter(({ sid, isGone }) => sid >= 0 && !isGone)
@@ -73,20 +73,20 @@ function learnersOf(zab: ZabNode): LearnerStatus[] {
       sync: learner.sync,
       connectedAt: Math.round(wall - (now - learner.since)),
       // Observers send no ACKs, so report the last commit sent to them.
-      lastZxid: learner.isObserver && learner.isForwarded ? zab.known.history.committed : learner.acked,
+      lastZxid: learner.isObserver && learner.isForwarded ? zab.local.history.committed : learner.acked,
       queuedBytes: learner.link.backlog,
     }));
 }
 
 export function memberGauges(zab: ZabNode): Partial<Record<RoleGaugeName, number>> {
-  const { committed } = zab.known.quorums;
+  const { committed } = zab.local.quorums;
   const gauges: Partial<Record<RoleGaugeName, number>> = { quorum_size: committed.voters.length };
   if (zab.role?.kind === 'observing' && zab.leaderSid !== undefined) gauges.observer_master_id = zab.leaderSid;
   if (zab.role?.kind !== 'leading' || !zab.isServing) return gauges;
   const learners = learnersOf(zab);
   const synced = learners.filter(({ isSynced }) => isSynced);
   const followers = synced.filter(({ isObserver }) => !isObserver);
-  const { stats } = zab.known;
+  const { stats } = zab.local;
   return {
     ...gauges,
     learners: learners.length,
@@ -94,7 +94,7 @@ export function memberGauges(zab: ZabNode): Partial<Record<RoleGaugeName, number
     synced_non_voting_followers: followers.filter(({ sid }) => !committed.isVoter(sid)).length,
     synced_observers: synced.length - followers.length,
     pending_syncs: zab.role.broadcast?.pendingSyncs ?? 0,
-    leader_uptime: Math.round(zab.known.now - stats.servingSince),
+    leader_uptime: Math.round(zab.local.now - stats.servingSince),
     last_proposal_size: stats.lastProposalBytes,
     max_proposal_size: stats.maxProposalBytes,
     min_proposal_size: stats.minProposalBytes,

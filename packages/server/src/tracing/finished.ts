@@ -72,7 +72,7 @@ export class ReplicationHistory {
   }
 
   of(zxid: Zxid): Replication {
-    const steps = this.#zab()?.known.trace.stepsOf(zxid) ?? [];
+    const steps = this.#zab()?.local.trace.stepsOf(zxid) ?? [];
     const append = this.#appends.findLast(({ first }) => first <= zxid);
     return {
       proposedAt: steps.find(({ step }) => step === 'proposed')?.now,

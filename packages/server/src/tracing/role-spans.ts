@@ -45,14 +45,14 @@ export class RoleSpans {
   }
 }
 
-function established({ known, state, role, leaderSid = -1 }: ZabNode): Omit<Span, 'start' | 'end'> {
-  const { current: epoch, historyId = 0 } = known.epochs;
+function established({ local, state, role, leaderSid = -1 }: ZabNode): Omit<Span, 'start' | 'end'> {
+  const { current: epoch, historyId = 0 } = local.epochs;
   // Derive the trace id from the data's history id too, so that ensembles sharing a collector get distinct traces.
   const root = sharedIds('epoch', Math.abs(historyId), epoch, leaderSid);
   const attributes = {
     'zookeeper.epoch': epoch,
     'zookeeper.leader.id': leaderSid,
-    'zookeeper.zxid': formatZxid(known.history.last),
+    'zookeeper.zxid': formatZxid(local.history.last),
     ...(role !== undefined && 'sync' in role && { 'zookeeper.sync.kind': role.sync.kind }),
   };
   if (state === 'leading') return { ...root, parentId: undefined, name: 'lead', attributes };

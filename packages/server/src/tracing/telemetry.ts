@@ -80,7 +80,7 @@ export class Telemetry {
     const { url, headers, resource, sampleRate } = this.#export;
     const { otlpCodec } = await import('./otlp.ts');
     const { request } = await (url.startsWith('https:') ? import('node:https') : import('node:http'));
-    const sid = this.#zab()?.known.options.sid;
+    const sid = this.#zab()?.local.options.sid;
     const codec = otlpCodec({
       'service.version': corralVersion,
       'service.instance.id': sid === undefined ? hostname() : String(sid),
@@ -119,7 +119,7 @@ export class Telemetry {
 
   #traceWrite(request: Finished, reason: Reason): void {
     const replication = this.#history.of(request.header!.zxid);
-    this.#collector?.add(writeSpans(request, reason, replication, this.#zab()?.known.options.sid ?? 0));
+    this.#collector?.add(writeSpans(request, reason, replication, this.#zab()?.local.options.sid ?? 0));
   }
 
   /** Sends the last spans; takes at most five seconds. */

@@ -62,13 +62,13 @@ export class ApacheBroadcast implements Ordering {
   }
 
   end(zxid: Zxid, draft: Uint8Array): number {
-    const { disk, known, ghost } = this.#parts;
+    const { disk, local, ghost } = this.#parts;
     const payload = inApachesForm(ghost, draft, this.#beginsWithCreate);
     disk.log(zxid, payload);
     this.lastProposed = zxid;
-    this.#outstanding.push({ zxid, payload, since: known.now, syncs: [] });
+    this.#outstanding.push({ zxid, payload, since: local.now, syncs: [] });
     for (const { line, isObserver } of this.#listeners()) if (!isObserver) line.send('proposal', zxid, payload);
-    this.#parts.term.requestTurn();
+    this.#parts.node.requestTurn();
     return payload.length;
   }
 
@@ -87,17 +87,17 @@ export class ApacheBroadcast implements Ordering {
   confirm(done: () => void): void {
     // Apache does not confirm a sync with a quorum, so a deposed leader replies from a stale state. The model avoids
     // that known fault by consulting the simulator's global record of commits.
-    const { ghost, term } = this.#parts;
+    const { ghost, node } = this.#parts;
     if (epochOf(ghost.lastCommitted as Zxid) > epochOf(this.epochStart)) return;
     (this.#outstanding.at(-1)?.syncs ?? this.#dueSyncs).push(done);
-    term.requestTurn();
+    node.requestTurn();
   }
 
   turn(): void {
-    const { known, app } = this.#parts;
+    const { local, app } = this.#parts;
     this.#answerSyncs();
     // The Apache roles have no handover: the member finishes the requests in flight, and an election follows.
-    if (counterOf(this.lastProposed) >= known.options.counterMax) app.beginHandOver('the zxid counter is exhausted');
+    if (counterOf(this.lastProposed) >= local.options.counterMax) app.beginHandOver('the zxid counter is exhausted');
   }
 
   #answerSyncs(): void {
@@ -125,7 +125,7 @@ export class ApacheBroadcast implements Ordering {
   }
 
   #hasQuorum(zxid: Zxid): boolean {
-    const { quorums, options } = this.#parts.known;
+    const { quorums, options } = this.#parts.local;
     const peers = this.#listeners().filter(({ acked }) => acked.has(zxid));
     return quorums.isQuorum((sid) =>
       sid === options.sid ? this.#durable >= zxid : peers.some((peer) => peer.sid === sid),

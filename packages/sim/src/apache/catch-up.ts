@@ -22,7 +22,7 @@ export interface Peer {
 
 /** Sends DIFF, TRUNC or SNAP. `stateZxid` labels the leader's state: (epoch, 0) until its first commit. */
 export function sendHistory(parts: Parts, peer: Peer, stateZxid: Zxid): void {
-  const { app, known, ghost } = parts;
+  const { app, local, ghost } = parts;
   const { line, last } = peer;
   const committed = app.applied;
   const kind = last === stateZxid ? 'diff' : choose(parts, last);
@@ -35,13 +35,13 @@ export function sendHistory(parts: Parts, peer: Peer, stateZxid: Zxid): void {
     line.send('commit', zxid);
   }
   if (peer.isObserver) return;
-  for (const { zxid, payload } of entriesIn(parts, committed, known.history.last)) {
+  for (const { zxid, payload } of entriesIn(parts, committed, local.history.last)) {
     ghost.mark('Apache sends uncommitted proposals before NEWLEADER');
     line.send('proposal', zxid, payload);
   }
 }
 
-function choose({ app: { applied }, known: { history } }: Parts, last: Zxid): 'diff' | 'trunc' | 'snap' {
+function choose({ app: { applied }, local: { history } }: Parts, last: Zxid): 'diff' | 'trunc' | 'snap' {
   if (last <= 0 || last < history.base) return 'snap';
   if (counterOf(last) === 0) return last <= applied ? 'diff' : 'snap';
   if (last <= applied) return history.continues(last) ? 'diff' : 'snap';

@@ -35,7 +35,7 @@ export class Following implements LeaderAccess {
     this.#parts = parts;
     this.#leader = leader;
     this.#line = line;
-    this.start = this.durable = parts.known.history.last;
+    this.start = this.durable = parts.local.history.last;
     this.#due = [this.start];
   }
 
@@ -44,7 +44,7 @@ export class Following implements LeaderAccess {
   }
 
   propose({ zxid, data }: QuorumPacket): void {
-    const { last } = this.#parts.known.history;
+    const { last } = this.#parts.local.history;
     const isNext = epochOf(zxid) > epochOf(last) ? counterOf(zxid) === 1 : zxid === last + 1;
     if (!isNext) return this.#rejectPacket(`the proposal ${hex(zxid)} after ${hex(last)}`);
     this.#pending.push(this.#parts.disk.log(zxid, data!));

@@ -45,7 +45,7 @@ export class ApacheLeader implements Role {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#epoch = parts.known.epochs.accepted + 1;
+    this.#epoch = parts.local.epochs.accepted + 1;
   }
 
   get isServing(): boolean {
@@ -61,18 +61,18 @@ export class ApacheLeader implements Role {
   }
 
   #isQuorum(peers: readonly Peer[]): boolean {
-    const { quorums, options } = this.#parts.known;
+    const { quorums, options } = this.#parts.local;
     return quorums.isQuorum(new Set([options.sid, ...peers.map(({ sid }) => sid)]));
   }
 
   start(): void {
-    const { now, options } = this.#parts.known;
+    const { now, options } = this.#parts.local;
     this.deadline = now + options.tickMs / 2;
     this.#enter('greetings');
   }
 
   #enter(phase: 'greetings' | 'promises' | 'histories'): void {
-    const { now, options } = this.#parts.known;
+    const { now, options } = this.#parts.local;
     this.#phase = phase;
     this.#phaseDeadline = now + options.initLimitMs;
     this.#advance();
@@ -102,29 +102,29 @@ export class ApacheLeader implements Role {
   }
 
   #countPromises(): void {
-    const { disk, app, known } = this.#parts;
+    const { disk, app, local } = this.#parts;
     if (!this.#isQuorum(this.#at('promised').filter(({ sid }) => this.#promised.has(sid)))) return;
     this.#phase = 'disk';
-    for (const entry of entriesIn(this.#parts, app.applied, known.history.last)) app.assume(entry);
-    disk.secureBase(() => disk.writeEpoch('currentEpoch', this.#epoch, () => this.#enter('histories')));
+    for (const entry of entriesIn(this.#parts, app.applied, local.history.last)) app.assume(entry);
+    disk.ensureSnapshot(() => disk.writeEpoch('currentEpoch', this.#epoch, () => this.#enter('histories')));
   }
 
   #synchronize(peer: Peer): void {
-    const { app, known } = this.#parts;
+    const { app, local } = this.#parts;
     sendHistory(this.#parts, peer, this.isServing && app.applied < this.#epochStart ? this.#epochStart : app.applied);
-    peer.line.send('newLeader', this.#epochStart, (out) => writeNewLeader(out, known.quorums.committed.text));
+    peer.line.send('newLeader', this.#epochStart, (out) => writeNewLeader(out, local.quorums.committed.text));
     peer.stage = 'sent';
-    peer.deadline = known.now + known.options.initLimitMs;
+    peer.deadline = local.now + local.options.initLimitMs;
   }
 
   #establish(): void {
-    const { app, known, term } = this.#parts;
+    const { app, local, node } = this.#parts;
     this.#phase = 'serving';
     this.#phaseDeadline = Infinity;
     this.#broadcast = new ApacheBroadcast(this.#parts, this.#epochStart, () => this.#at('sent', 'serving'));
-    known.isUnknown = false;
-    settle(this.#parts, known.history.last);
-    term.established('leading', epochOf(this.#epochStart));
+    local.isUnknown = false;
+    settle(this.#parts, local.history.last);
+    node.established('leading', epochOf(this.#epochStart));
     app.lead(this.#broadcast);
   }
 
@@ -133,7 +133,7 @@ export class ApacheLeader implements Role {
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {
     const peer = this.#peers.get(connection);
     if (peer === undefined) return;
-    const { now, options } = this.#parts.known;
+    const { now, options } = this.#parts.local;
     peer.line.received(bytes, start, end);
     for (let packet = peer.line.next(); packet !== undefined; packet = peer.line.next()) {
       if (peer.stage === 'serving') this.#serve(peer, packet);
@@ -147,7 +147,7 @@ export class ApacheLeader implements Role {
     if (expected[peer.stage]?.includes(name) !== true)
       return rejectPacket(this.#parts, peer.sid, `${name} in the middle of the handshake (${peer.stage})`);
     if (name === 'ackEpoch') this.#promise(peer, packet);
-    else if (name !== 'ack') this.#greeting(peer, packet, name === 'observerInfo');
+    else if (name !== 'ack') this.#initialMessage(peer, packet, name === 'observerInfo');
     else if (packet.zxid === this.#epochStart) peer.stage = 'synchronized';
     // A real Apache leader also fails on early ACKs from Apache learners, but that is not a Corral fault.
     else if (this.#parts.ghost.apache.has(peer.sid)) peer.acked.add(packet.zxid);
@@ -155,18 +155,18 @@ export class ApacheLeader implements Role {
     if (peer.line.isOpen) this.#advance();
   }
 
-  #greeting(peer: Peer, { zxid, data }: QuorumPacket, isObserver: boolean): void {
+  #initialMessage(peer: Peer, { zxid, data }: QuorumPacket, isObserver: boolean): void {
     const { sid } = readLearnerInfo(data);
     // ACKs from an old connection must not count for proposals that the new synchronization truncates.
     this.#drop((other) => other.sid === sid);
     Object.assign(peer, { sid, isObserver, stage: 'greeted' });
     if (this.#phase === 'greetings') this.#epoch = Math.max(this.#epoch, epochOf(zxid) + 1);
     // Apache excludes a learner with a later epoch until the next election. The model steps down, so runs converge.
-    else if (epochOf(zxid) > this.#epoch) this.#parts.term.leave(`server ${sid} has accepted a later epoch`);
+    else if (epochOf(zxid) > this.#epoch) this.#parts.node.leave(`server ${sid} has accepted a later epoch`);
   }
 
   #promise(peer: Peer, { zxid, data }: QuorumPacket): void {
-    const { epochs, history } = this.#parts.known;
+    const { epochs, history } = this.#parts.local;
     const current = readAckEpoch(data);
     peer.stage = 'promised';
     peer.last = zxid;
@@ -206,16 +206,16 @@ export class ApacheLeader implements Role {
   }
 
   tick(): void {
-    const { known, term } = this.#parts;
-    const { now, options } = known;
+    const { local, node } = this.#parts;
+    const { now, options } = local;
     if (now < this.deadline) return;
     this.deadline = now + options.tickMs / 2;
-    if (now >= this.#phaseDeadline) return term.leave(`initLimit exceeded in phase ${this.#phase}`);
+    if (now >= this.#phaseDeadline) return node.leave(`initLimit exceeded in phase ${this.#phase}`);
     this.#drop(({ deadline }) => now >= deadline);
     if (this.#broadcast === undefined) return;
-    if (!this.#isQuorum(this.#at('serving'))) return term.leave('the leader lost its quorum');
+    if (!this.#isQuorum(this.#at('serving'))) return node.leave('the leader lost its quorum');
     if (now - this.#broadcast.waitsSince > 2 * options.syncLimitMs)
-      return term.leave('a proposal timed out without a quorum');
+      return node.leave('a proposal timed out without a quorum');
     for (const { line } of this.#at('sent', 'serving')) line.send('ping', this.#broadcast.lastProposed);
   }
 
@@ -223,7 +223,7 @@ export class ApacheLeader implements Role {
 
   opened(connection: number, link: PeerLink, dial: number | undefined): void {
     if (dial !== undefined) return link.close();
-    const { now, options } = this.#parts.known;
+    const { now, options } = this.#parts.local;
     const unknown = { sid: -1, isObserver: false, last: zxidNone, acked: new Set<Zxid>() };
     this.#peers.set(connection, {
       ...unknown,

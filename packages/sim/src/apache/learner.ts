@@ -42,8 +42,8 @@ export class ApacheLearner implements Role {
     this.#parts = parts;
     this.#leader = leader;
     this.kind = kind;
-    this.#since = parts.known.now;
-    this.deadline = this.#since + parts.known.options.initLimitMs;
+    this.#since = parts.local.now;
+    this.deadline = this.#since + parts.local.options.initLimitMs;
   }
 
   get isServing(): boolean {
@@ -55,19 +55,19 @@ export class ApacheLearner implements Role {
   }
 
   start(): void {
-    const { known, term } = this.#parts;
-    const [{ host, quorumPort }] = known.quorums.member(this.#leader)!.addresses;
-    this.#dial = term.dial([{ host, port: quorumPort }]);
+    const { local, node } = this.#parts;
+    const [{ host, quorumPort }] = local.quorums.member(this.#leader)!.addresses;
+    this.#dial = node.dial([{ host, port: quorumPort }]);
   }
 
   opened(connection: number, link: PeerLink, dial: number | undefined): void {
     if (dial !== this.#dial) return link.close();
-    const { options, epochs } = this.#parts.known;
+    const { options, epochs } = this.#parts.local;
     const info = { sid: options.sid, protocolVersion: learnerProtocolVersion, configVersion: zxidZero };
-    const greeting = this.kind === 'following' ? 'followerInfo' : 'observerInfo';
+    const learnerInfo = this.kind === 'following' ? 'followerInfo' : 'observerInfo';
     this.#connection = connection;
     this.#line = new QuorumLink(link);
-    this.#line.send(greeting, zxidOf(epochs.accepted, 0), (out) => writeLearnerInfo(out, info));
+    this.#line.send(learnerInfo, zxidOf(epochs.accepted, 0), (out) => writeLearnerInfo(out, info));
   }
 
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {
@@ -77,7 +77,7 @@ export class ApacheLearner implements Role {
   }
 
   #read(): void {
-    const { now, options } = this.#parts.known;
+    const { now, options } = this.#parts.local;
     while (this.#stage !== 'disk') {
       this.deadline = now + (this.isServing ? options.syncLimitMs : options.initLimitMs);
       if (this.#incoming !== undefined) return this.#readSnapshot(this.#incoming.snapshot, this.#incoming.zxid);
@@ -106,11 +106,11 @@ export class ApacheLearner implements Role {
 
   #promise(name: PacketName | undefined, zxid: Zxid): void {
     if (name !== 'leaderInfo') return rejectPacket(this.#parts, this.#leader, `${name} instead of LEADERINFO`);
-    const { known, disk, term } = this.#parts;
-    const { accepted, current } = known.epochs;
+    const { local, disk, node } = this.#parts;
+    const { accepted, current } = local.epochs;
     const epoch = epochOf(zxid);
-    if (epoch < accepted) return term.leave("this learner has accepted a later epoch than its leader's");
-    const last = known.isUnknown || known.replacement.uncut?.epoch === epoch ? zxidNone : known.history.last;
+    if (epoch < accepted) return node.leave("this learner has accepted a later epoch than its leader's");
+    const last = local.isUnknown || local.replacement.uncut?.epoch === epoch ? zxidNone : local.history.last;
     const answer = (): void => this.#line.send('ackEpoch', last, (out) => out.int(epoch > accepted ? current : -1));
     this.#epochStart = zxid;
     this.#stage = 'promised';
@@ -121,7 +121,7 @@ export class ApacheLearner implements Role {
   #beginHistory(name: PacketName | undefined, zxid: Zxid): void {
     const { disk, app, ghost } = this.#parts;
     if (this.#isLedByCorral) ghost.markIfKnown(`${name} to Apache`);
-    if (name === 'diff') disk.secureBase(this.#thenFollow());
+    if (name === 'diff') disk.ensureSnapshot(this.#thenFollow());
     else if (name === 'trunc') disk.truncate(zxid, this.#thenFollow(zxid));
     else if (name === 'snap') this.#incoming = { snapshot: app.receiveSnapshot(), zxid };
     else rejectPacket(this.#parts, this.#leader, `${name} instead of DIFF, TRUNC or SNAP`);
@@ -135,13 +135,13 @@ export class ApacheLearner implements Role {
   }
 
   #thenFollow(cutAt?: Zxid): () => void {
-    const { known, ghost, term } = this.#parts;
+    const { local, ghost, node } = this.#parts;
     return this.#afterDisk('history', () => {
       this.#following = new Following(this.#parts, this.#leader, this.#line);
-      if (cutAt === undefined || ghost.lastTxnAt(cutAt) === ghost.lastTxnAt(known.history.last)) return;
+      if (cutAt === undefined || ghost.lastTxnAt(cutAt) === ghost.lastTxnAt(local.history.last)) return;
       // TRUNC cannot undo part of a snapshot. Apache would keep the extra data; the model asks for a SNAP instead.
-      known.replacement.uncut = { at: cutAt, epoch: known.epochs.accepted };
-      term.leave(`cannot truncate: the history does not contain ${hex(cutAt)}`, this.#leader);
+      local.replacement.uncut = { at: cutAt, epoch: local.epochs.accepted };
+      node.leave(`cannot truncate: the history does not contain ${hex(cutAt)}`, this.#leader);
     });
   }
 
@@ -161,8 +161,8 @@ export class ApacheLearner implements Role {
   }
 
   #newLeader(): void {
-    const { known, disk, ghost } = this.#parts;
-    this.#lastAtNewLeader = known.history.last;
+    const { local, disk, ghost } = this.#parts;
+    this.#lastAtNewLeader = local.history.last;
     const entered = this.#afterDisk('entered', () => {
       if (this.#isEarly) ghost.mark('Apache acknowledges proposals before NEWLEADER', this.#following.acknowledge());
       else this.#following.skipCommitted();
@@ -173,7 +173,7 @@ export class ApacheLearner implements Role {
   }
 
   #upToDate(): void {
-    const { app, term, ghost, dialect } = this.#parts;
+    const { app, node, ghost, dialect } = this.#parts;
     const epoch = epochOf(this.#epochStart);
     ghost.mark(
       this.kind === 'observing' ? 'Apache observes' : `Corral leads Apache ${dialect.name}`,
@@ -182,7 +182,7 @@ export class ApacheLearner implements Role {
     this.#stage = 'serving';
     this.#line.send('ack', this.#epochStart);
     this.accepted(this.#following.durable);
-    term.established(this.kind, epoch);
+    node.established(this.kind, epoch);
     app.follow(this.#following, this.#leader, epoch);
   }
 
@@ -208,17 +208,17 @@ export class ApacheLearner implements Role {
   }
 
   tick(): void {
-    if (this.#parts.known.now >= this.deadline) this.#parts.term.leave('timed out waiting for the leader');
+    if (this.#parts.local.now >= this.deadline) this.#parts.node.leave('timed out waiting for the leader');
   }
 
   dialFailed(dial: number, reason: string): void {
-    if (dial === this.#dial) this.#parts.term.leave(`the leader cannot be reached: ${reason}`);
+    if (dial === this.#dial) this.#parts.node.leave(`the leader cannot be reached: ${reason}`);
   }
 
   closed(connection: number): void {
     if (connection !== this.#connection) return;
     this.#line.isOpen = false;
-    this.#parts.term.leave('the leader has closed the connection');
+    this.#parts.node.leave('the leader has closed the connection');
   }
 
   drained(): void {
@@ -234,9 +234,9 @@ export class ApacheLearner implements Role {
   }
 
   end(): void {
-    const { known, disk, term } = this.#parts;
+    const { local, disk, node } = this.#parts;
     const wasReached = this.#connection !== undefined;
     if (wasReached) this.#line.close(disk.durable);
-    if (!this.isServing) term.didNotLead(this.#leader, wasReached, known.now - this.#since);
+    if (!this.isServing) node.didNotLead(this.#leader, wasReached, local.now - this.#since);
   }
 }

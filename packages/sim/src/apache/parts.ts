@@ -6,7 +6,7 @@ import type { Zxid } from '@corral/protocol';
 import type { Ghost } from '../ghost/ghost.ts';
 import type { Dialect } from './dialects.ts';
 
-export interface Parts extends Pick<RoleParts, 'known' | 'disk' | 'term' | 'app'> {
+export interface Parts extends Pick<RoleParts, 'local' | 'disk' | 'node' | 'app'> {
   readonly dialect: Dialect;
   readonly ghost: Ghost;
 }
@@ -17,23 +17,23 @@ export interface Entry {
 }
 
 /** Reports a violation of invariant 50: a packet would make a real Apache server exit, hang or disconnect. */
-export function rejectPacket({ ghost, known, dialect }: Parts, peer: number, what: string): void {
+export function rejectPacket({ ghost, local, dialect }: Parts, peer: number, what: string): void {
   ghost.fail(
     50,
     'fit for Apache',
-    `server ${known.options.sid} (Apache ${dialect.name}) received from server ${peer}: ${what}`,
+    `server ${local.options.sid} (Apache ${dialect.name}) received from server ${peer}: ${what}`,
   );
 }
 
 /** The transactions in (after, to] that are still in memory. */
-export function entriesIn({ known: { history } }: Parts, after: Zxid, to: Zxid): Entry[] {
+export function entriesIn({ local: { history } }: Parts, after: Zxid, to: Zxid): Entry[] {
   const entries: Entry[] = [];
   for (let i = history.indexAfter(after), end = history.indexAfter(to); i < end; i++) entries.push(history.at(i)!);
   return entries;
 }
 
 /** Marks the history as committed up to `zxid`, and trims it. */
-export function settle({ known: { history } }: Parts, zxid: Zxid): void {
+export function settle({ local: { history } }: Parts, zxid: Zxid): void {
   if (zxid <= history.committed || counterOf(zxid) === 0) return;
   history.commit(zxid);
   history.trim(zxid);

@@ -270,7 +270,7 @@ export class SimProcess implements EndOwner, Time {
 
   #noted(event: Note): void {
     if (event.kind !== 'ensemble') return;
-    const facts = Object.entries(event.facts ?? {}).map(([name, value]) => ` ${name}=${value}`);
-    this.#world.note(`${event.level} ${event.message}${facts.join('')}`, this.sid);
+    const fields = Object.entries(event.fields ?? {}).map(([name, value]) => ` ${name}=${value}`);
+    this.#world.note(`${event.level} ${event.message}${fields.join('')}`, this.sid);
   }
 }

@@ -66,7 +66,7 @@ class MemberMachine implements Machine {
     return state === 'leaving' ? 'looking' : state;
   }
   get epoch(): number {
-    return this.#member.zab.known.epochs.current;
+    return this.#member.zab.local.epochs.current;
   }
   get isServing(): boolean {
     return this.#member.zab.isServing;
@@ -78,18 +78,18 @@ class MemberMachine implements Machine {
     return !this.#member.zab.disk.batches.idle;
   }
   get hasVote(): boolean {
-    return !this.#member.zab.known.isUnknown;
+    return !this.#member.zab.local.isUnknown;
   }
   get electsBy(): Machine['electsBy'] {
-    const { state, known } = this.#member.zab;
+    const { state, local } = this.#member.zab;
     if (state !== 'looking') return undefined;
-    return { committed: known.quorums.committed.version, newest: known.quorums.newest.version };
+    return { committed: local.quorums.committed.version, newest: local.quorums.newest.version };
   }
   get applied(): Zxid {
     return this.#member.applied;
   }
   get logged(): Zxid {
-    return this.#member.zab.known.history.last;
+    return this.#member.zab.local.history.last;
   }
   get digest(): bigint {
     return this.#member.inspect().tree.digest.value;

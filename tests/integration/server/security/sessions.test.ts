@@ -65,10 +65,10 @@ test('the members of an ensemble share a key, and keep using it when their leade
   const leader = ensemble.one('leader');
   const others = ensemble.members.filter((member) => member !== leader);
   const before = await visit(leader.port);
-  const epoch = leader.server.host.engine.zab!.known.epochs.current;
+  const epoch = leader.server.host.engine.zab!.local.epochs.current;
   await leader.stop();
   await until(() =>
-    others.every(({ server: { host } }) => host.engine.isServing && host.engine.zab!.known.epochs.current > epoch),
+    others.every(({ server: { host } }) => host.engine.isServing && host.engine.zab!.local.epochs.current > epoch),
   );
   for (const session of [before, await visit(others[0].port)])
     for (const { port } of others)

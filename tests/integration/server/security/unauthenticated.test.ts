@@ -84,7 +84,7 @@ describe.each([
   it(`${can} read the whole tree`, async () => {
     const { zab, quorum } = await victimAmong([1, 2], settings);
     expect(
-      await succeeds(quorum, joins(3, zab.known.epochs.current), (received) => received.includes('/zookeeper/quota')),
+      await succeeds(quorum, joins(3, zab.local.epochs.current), (received) => received.includes('/zookeeper/quota')),
     ).toBe(isOpen);
   });
 
@@ -95,7 +95,7 @@ describe.each([
       out.long(session);
       for (const field of [0, wire.opcodes.createSession, 300_000]) out.int(field);
     });
-    const words = [...joins(3, zab.known.epochs.current), forged];
+    const words = [...joins(3, zab.local.epochs.current), forged];
     expect(await succeeds(quorum, words, () => engine.inspect().sessions.get(session) !== undefined)).toBe(isOpen);
   });
 
@@ -103,7 +103,7 @@ describe.each([
     const { zab, quorum } = await victimAmong([1, 2], settings);
     const learners = () => (zab.role?.kind === 'leading' ? [...zab.role.learners.values()] : []);
     expect(
-      await succeeds(quorum, joins(3, zab.known.epochs.current), () =>
+      await succeeds(quorum, joins(3, zab.local.epochs.current), () =>
         learners().some(({ sid, hasHistory }) => sid === 3 && hasHistory),
       ),
     ).toBe(isOpen);
@@ -119,20 +119,20 @@ describe.each([
     expect(
       await succeeds(
         election,
-        votes(3, zab.known.quorums.committed.text),
-        () => zab.leaderSid === 3 || zab.known.stats.elections > 1,
+        votes(3, zab.local.quorums.committed.text),
+        () => zab.leaderSid === 3 || zab.local.stats.elections > 1,
       ),
     ).toBe(isOpen);
   });
 
   it(`${can} plant a configuration from the address of a voter that is down`, async () => {
     const { zab, ports } = await victimAmong([3], { ...settings, reconfigEnabled: true });
-    const config = zab.known.quorums.committed.text.replace(/version=.*/, 'server.4=127.0.0.1:1:2\nversion=100000005');
+    const config = zab.local.quorums.committed.text.replace(/version=.*/, 'server.4=127.0.0.1:1:2\nversion=100000005');
     const out = new wire.JuteWriter();
     votes(1, config)[1](out);
     using impostor = new Peer({}, (connection) => connection.send(out.toBytes()));
     await impostor.network.listen('election', '127.0.0.1', ports[3]);
-    await until(() => zab.known.quorums.knows(4) || impostor.ended + impostor.failures.length > 0);
-    expect(zab.known.quorums.knows(4)).toBe(isOpen);
+    await until(() => zab.local.quorums.knows(4) || impostor.ended + impostor.failures.length > 0);
+    expect(zab.local.quorums.knows(4)).toBe(isOpen);
   });
 });

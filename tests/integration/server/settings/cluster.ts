@@ -52,12 +52,12 @@ function write(client: TestClient, count: number): void {
 const syncOf = (missed: number) =>
   led(({ cluster, leader, follower }) => {
     const client = leader.connect();
-    const before = { ...leader.zab.known.stats.syncs };
+    const before = { ...leader.zab.local.stats.syncs };
     follower.stop();
     write(client, missed);
     follower.start();
     cluster.pass(20 * tickTime);
-    const { SNAP, DIFF } = leader.zab.known.stats.syncs;
+    const { SNAP, DIFF } = leader.zab.local.stats.syncs;
     return SNAP > before.SNAP ? 'SNAP' : DIFF > before.DIFF ? 'DIFF' : 'none';
   });
 
@@ -100,10 +100,10 @@ export const clusterProofs: Proofs = {
   epochTxnsMax: proof(
     { 100: true, 100000: false },
     led(({ cluster, leader }) => {
-      const before = leader.zab.known.epochs.current;
+      const before = leader.zab.local.epochs.current;
       write(leader.connect(), 150);
       cluster.pass(50 * tickTime);
-      return cluster.elect().zab.known.epochs.current > before;
+      return cluster.elect().zab.local.epochs.current > before;
     }),
   ),
   leaderServes: proof(

@@ -356,9 +356,9 @@ function reportWrongDigest({ stats, host, outstanding }: Context, { header, txn 
   stats.digestMismatches++;
   stats.wrongDigestsSent++;
   outstanding.distrustDigest();
-  const facts = { zxid: formatZxid(header.zxid), type: txn.kind };
+  const fields = { zxid: formatZxid(header.zxid), type: txn.kind };
   const message =
     'the digest in a proposal does not match the tree after applying it: this server sends no more digests ' +
     'until the next epoch. Please report this line as a bug';
-  host.note({ kind: 'ensemble', level: 'error', message, facts });
+  host.note({ kind: 'ensemble', level: 'error', message, fields });
 }

@@ -17,7 +17,7 @@ function settled(voters: number, disks: readonly Disk[] = [], seed = 1, observer
   return world;
 }
 
-function greeting(sid: number, port = 1): Uint8Array {
+function initialMessage(sid: number, port = 1): Uint8Array {
   const out = new JuteWriter();
   writeInitialMessage(out, { form: 'v1', sid, addresses: [{ host: 'outsider', port }] });
   return out.toBytes();
@@ -185,13 +185,13 @@ test('truncated notifications and garbage do not prevent an election', () => {
     const frame = new JuteWriter();
     frame.buffer(whole.subarray(0, length));
     const outsider = world.outsider(1);
-    outsider.send(greeting(3));
+    outsider.send(initialMessage(3));
     outsider.send(frame.toBytes());
     world.run(1);
   }
   for (let i = 0; i < 200; i++) {
     const outsider = world.outsider(1 + (i % 3));
-    if (i % 2 === 0) outsider.send(greeting(3));
+    if (i % 2 === 0) outsider.send(initialMessage(3));
     outsider.send(Uint8Array.from({ length: 1 + world.random(60) }, () => world.random(256)));
   }
   world.run(6000);
@@ -209,7 +209,7 @@ test('a huge round number does not prevent later elections', () => {
     const victim = world.at(1).state === 'down' ? 2 : 1;
     const poisoner = world.outsider(victim);
     world.run(5);
-    poisoner.send(greeting(3));
+    poisoner.send(initialMessage(3));
     poisoner.send(notification(3, round));
     world.until(() => world.isSettled);
     world.start(leader);

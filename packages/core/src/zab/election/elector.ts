@@ -12,7 +12,7 @@ import type { HistoryEnd } from './options.ts';
 import type { Vote } from './vote.ts';
 
 export interface ElectorOptions {
-  readonly known: MemberState;
+  readonly local: MemberState;
   readonly host: EnsembleHost;
   /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
@@ -32,13 +32,13 @@ export class Elector {
   readonly election: Election;
   readonly mesh: ElectionMesh;
   readonly guards: Guards;
-  readonly #known: MemberState;
+  readonly #local: MemberState;
 
-  constructor({ known, host, random, nextDial, durable, received, decided, progress, newerConfig }: ElectorOptions) {
-    const { sid, peerType, electionMinMs, electionMaxMs, electionFinalizeMs } = known.options;
-    const quorums = () => known.quorums;
-    const note = known.note.bind(known);
-    this.#known = known;
+  constructor({ local, host, random, nextDial, durable, received, decided, progress, newerConfig }: ElectorOptions) {
+    const { sid, peerType, electionMinMs, electionMaxMs, electionFinalizeMs } = local.options;
+    const quorums = () => local.quorums;
+    const note = local.note.bind(local);
+    this.#local = local;
     this.mesh = new ElectionMesh({
       sid,
       quorums,
@@ -59,19 +59,19 @@ export class Elector {
       quorums,
       note,
       peerType,
-      ownVote: () => endOf(known),
+      ownVote: () => endOf(local),
       minMs: electionMinMs,
       maxMs: electionMaxMs,
       finalizeMs: electionFinalizeMs,
-      send: (to, notification) => this.mesh.send(to, notification, known.now),
+      send: (to, notification) => this.mesh.send(to, notification, local.now),
       isConnected: (other) => this.mesh.isConnected(other),
       decided,
-      newEnsemble: () => (known.isUnknown = false),
+      newEnsemble: () => (local.isUnknown = false),
       proof: (other) => this.mesh.proofOf(other),
       newerConfig,
     });
     this.guards = new Guards({
-      known,
+      local,
       progress,
       newerConfig,
       isLooking: () => this.election.isLooking,
@@ -81,13 +81,13 @@ export class Elector {
   }
 
   look(): void {
-    this.mesh.configured(this.#known.now);
-    this.election.look(this.#known.now);
+    this.mesh.configured(this.#local.now);
+    this.election.look(this.#local.now);
   }
 
   tick(): void {
-    this.election.tick(this.#known.now);
-    this.mesh.tick(this.#known.now);
+    this.election.tick(this.#local.now);
+    this.mesh.tick(this.#local.now);
     this.guards.tick();
   }
 

@@ -22,7 +22,7 @@ export interface Progress {
 }
 
 export interface GuardsOptions {
-  readonly known: MemberState;
+  readonly local: MemberState;
   readonly progress: () => Progress;
   readonly isLooking: () => boolean;
   readonly isConnected: (sid: number) => boolean;
@@ -34,7 +34,7 @@ export interface GuardsOptions {
 
 export class Guards {
   readonly #o: GuardsOptions;
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   /** Each sender's latest election notification, received since this server was last part of a quorum. */
   readonly #lastReceived = new Map<number, Notification>();
   readonly #loggedAt = new Map<Obstacle['kind'], number>();
@@ -46,30 +46,30 @@ export class Guards {
 
   constructor(options: GuardsOptions) {
     this.#o = options;
-    this.#known = options.known;
-    this.#unverifiedEpoch = options.known.isUnknown ? options.known.epochs.current : undefined;
+    this.#local = options.local;
+    this.#unverifiedEpoch = options.local.isUnknown ? options.local.epochs.current : undefined;
   }
 
   received(from: number, notification: Notification): void {
-    if (this.#lastReceived.size < sendersMax || this.#lastReceived.has(from) || this.#known.quorums.knows(from))
+    if (this.#lastReceived.size < sendersMax || this.#lastReceived.has(from) || this.#local.quorums.knows(from))
       this.#lastReceived.set(from, notification);
   }
 
   tick(): void {
-    const { now } = this.#known;
+    const { now } = this.#local;
     const { hasQuorum, uncounted: sids } = this.#o.progress();
     if (hasQuorum) {
       this.#checkAt = undefined;
       this.#uncounted.until = -Infinity;
       return this.#lastReceived.clear();
     }
-    if (sids.length > 0) this.#uncounted = { sids, until: now + 2 * this.#known.options.initLimitMs };
+    if (sids.length > 0) this.#uncounted = { sids, until: now + 2 * this.#local.options.initLimitMs };
     if (now < (this.#checkAt ??= now + firstLogMs)) return;
     this.#checkAt = now + firstLogMs;
     for (const { kind, reason, repair } of this.obstacles) {
       if (now - (this.#loggedAt.get(kind) ?? -Infinity) < logIntervalMs) continue;
       this.#loggedAt.set(kind, now);
-      this.#known.note('warn', `${reason}. ${repair}`);
+      this.#local.note('warn', `${reason}. ${repair}`);
     }
   }
 
@@ -78,33 +78,33 @@ export class Guards {
    */
   lift(input: Extract<EnsembleInput, { kind: 'initialize' | 'acceptConfig' }>): void {
     if (input.kind === 'initialize') {
-      if (!this.#known.isUnknown || this.whyNotInitialize(input.emptyObservers) !== undefined) return;
-      this.#known.isUnknown = false;
-      this.#known.note('warn', 'an operator has declared the ensemble new: this server votes without data');
+      if (!this.#local.isUnknown || this.whyNotInitialize(input.emptyObservers) !== undefined) return;
+      this.#local.isUnknown = false;
+      this.#local.note('warn', 'an operator has declared the ensemble new: this server votes without data');
     } else {
       const config = this.offered(input.version);
       if (typeof config === 'string' || !this.#o.newerConfig(config)) return;
-      this.#known.note('warn', `an operator has accepted the configuration ${formatZxid(config.version)}`);
+      this.#local.note('warn', `an operator has accepted the configuration ${formatZxid(config.version)}`);
     }
     this.#o.look();
   }
 
   /** True if this server has any history, even a damaged one that was moved aside. */
   get hasData(): boolean {
-    return this.#known.history.last !== zxidZero || this.#known.epochs.current !== 0;
+    return this.#local.history.last !== zxidZero || this.#local.epochs.current !== 0;
   }
 
   get obstacles(): Obstacle[] {
     if (this.#o.progress().hasQuorum) return [];
     const offers = this.#offers.slice(0, 1).map(([from, config]) => newerConfig(from, config));
-    const { isUnknown, quorums, options } = this.#known;
+    const { isUnknown, quorums, options } = this.#local;
     const isNew = !this.hasData && this.#votersWithData.length === 0;
     if (isUnknown) {
       const isObserver = quorums.knows(options.sid) && !quorums.isVoter(options.sid);
       if (isNew) return isObserver ? offers : [...offers, newEnsemble(this.#missingVoters)];
       return [...offers, noVote(this.#cause)];
     }
-    const recent = this.#known.now < this.#uncounted.until ? this.#uncounted.sids : [];
+    const recent = this.#local.now < this.#uncounted.until ? this.#uncounted.sids : [];
     const uncounted = quorums.voters.filter(
       (sid) => recent.includes(sid) || (this.#o.isConnected(sid) && this.#lastReceived.get(sid)?.zxid === zxidNone),
     );
@@ -114,10 +114,10 @@ export class Guards {
   }
 
   get #cause(): NoVoteCause {
-    const { current } = this.#known.epochs;
+    const { current } = this.#local.epochs;
     if (current < 0) return 'setAside';
     if (!this.hasData) return 'empty';
-    const isSuspect = this.#known.replacement.cause === 'wrong';
+    const isSuspect = this.#local.replacement.cause === 'wrong';
     if (current === this.#unverifiedEpoch) return isSuspect ? 'unverified' : 'lostEpoch';
     return isSuspect ? 'differs' : 'foreignHistory';
   }
@@ -126,14 +126,14 @@ export class Guards {
 
   /** Voters whose notifications show that they have data, including those that have gone down since. */
   get #votersWithData(): number[] {
-    return this.#known.quorums.voters.filter((sid) => {
+    return this.#local.quorums.voters.filter((sid) => {
       const received = this.#lastReceived.get(sid);
       return received !== undefined && (!isEmpty(received) || received.zxid! > zxidZero);
     });
   }
 
   get #missingVoters(): number[] {
-    const { quorums, options } = this.#known;
+    const { quorums, options } = this.#local;
     return quorums.voters.filter((sid) => {
       const received = this.#lastReceived.get(sid);
       return sid !== options.sid && (received === undefined || !listsVoters(received, quorums.voters));
@@ -145,7 +145,7 @@ export class Guards {
    * because an observer's notifications carry no zxid.
    */
   whyNotInitialize(emptyObservers: readonly number[]): string | undefined {
-    const { quorums, options } = this.#known;
+    const { quorums, options } = this.#local;
     const withData = this.hasData ? [options.sid] : this.#votersWithData;
     if (withData.length > 0) return `the ensemble is not new: there is data on ${serverList(withData)}`;
     if (this.#offers.length > 0)
@@ -166,7 +166,7 @@ export class Guards {
 
   /** Newer configurations and their senders, newest first. */
   get #offers(): [from: number, config: EnsembleConfig][] {
-    const { quorums, options } = this.#known;
+    const { quorums, options } = this.#local;
     if (!options.reconfigEnabled || !this.#o.isLooking()) return [];
     const offers: [number, EnsembleConfig][] = [];
     for (const [from, { config: text }] of this.#lastReceived) {

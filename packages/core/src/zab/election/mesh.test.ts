@@ -72,7 +72,7 @@ function open(sid = 2, config: EnsembleConfig = configOf(3)) {
   return { mesh, dials, hosts, messages, connected, notes, state, accept, answerDial };
 }
 
-const greeting = (sid: number, host = 'caller', port = 3000 + sid): Uint8Array => {
+const initialMessage = (sid: number, host = 'caller', port = 3000 + sid): Uint8Array => {
   const out = new JuteWriter();
   writeInitialMessage(out, { form: 'v1', sid, addresses: [{ host, port }] });
   return out.toBytes();
@@ -103,7 +103,7 @@ test('a server with a larger id is asked to call, and its call is kept', () => {
   const request = answerDial(0, 1);
   expect([request.link.sent.length, request.link.isOpen, connected]).toEqual([1, false, []]);
   const call = accept(1);
-  call.receive(greeting(3));
+  call.receive(initialMessage(3));
   call.receive(frame());
   expect([call.link.isOpen, connected, messages.map(([from]) => from)]).toEqual([true, [3], [3]]);
 });
@@ -111,7 +111,7 @@ test('a server with a larger id is asked to call, and its call is kept', () => {
 test('a server with a smaller id is called back, at the address the configuration has', () => {
   const { hosts, accept, answerDial, mesh, connected } = open();
   const request = accept(0);
-  request.receive(greeting(1, 'elsewhere'));
+  request.receive(initialMessage(1, 'elsewhere'));
   expect([request.link.isOpen, hosts()]).toEqual([false, ['h1:3001']]);
   answerDial(0);
   expect([connected, mesh.isConnected(1)]).toEqual([[1], true]);
@@ -122,7 +122,7 @@ test('a callback request replaces the existing connection', () => {
   mesh.configured(0);
   const former = answerDial(0);
   former.receive(frame());
-  accept(10).receive(greeting(1));
+  accept(10).receive(initialMessage(1));
   expect([former.link.isOpen, hosts()]).toEqual([false, ['h3:3003', 'h1:3001']]);
 });
 
@@ -131,30 +131,30 @@ test('a callback request that crosses a new connection is ignored', () => {
   mesh.configured(0);
   const former = answerDial(0);
   const request = accept(meshLimits.crossingMs - 1);
-  request.receive(greeting(1), meshLimits.crossingMs - 1);
+  request.receive(initialMessage(1), meshLimits.crossingMs - 1);
   expect([former.link.isOpen, request.link.isOpen, hosts()]).toEqual([true, false, ['h3:3003']]);
-  accept().receive(greeting(1), meshLimits.crossingMs);
+  accept().receive(initialMessage(1), meshLimits.crossingMs);
   expect(former.link.isOpen).toBe(false);
 });
 
 test('a newer call replaces the older one, with a note when it comes from elsewhere', () => {
   const { accept, mesh, notes } = open();
   const first = accept(0, 'a:1');
-  first.receive(greeting(3));
+  first.receive(initialMessage(3));
   const second = accept(1, 'a:2');
-  second.receive(greeting(3));
+  second.receive(initialMessage(3));
   expect([first.link.isOpen, second.link.isOpen, notes]).toEqual([false, true, []]);
   mesh.closed(first.number, 2);
   expect(mesh.isConnected(3)).toBe(true);
-  accept(3, 'b:1').receive(greeting(3));
+  accept(3, 'b:1').receive(initialMessage(3));
   expect(notes[0]).toContain('two servers may have this id');
 });
 
 test('a handshake with an unexpected port is logged, and the configured address is dialed', () => {
   const { accept, notes, hosts } = open();
-  accept(0).receive(greeting(1, 'h1', 9));
-  accept(1).receive(greeting(1, 'elsewhere', 9));
-  accept(2).receive(greeting(3, 'alias', 3003));
+  accept(0).receive(initialMessage(1, 'h1', 9));
+  accept(1).receive(initialMessage(1, 'elsewhere', 9));
+  accept(2).receive(initialMessage(3, 'alias', 3003));
   expect(notes).toHaveLength(1);
   expect(notes[0]).toContain(
     'server 1 announces election port 9, but is configured here with 3001: two servers may have this id',
@@ -166,7 +166,7 @@ test('a duplicate server id is logged once', () => {
   const { accept, notes, mesh } = open();
   for (let i = 0; i < 3; i++) {
     const { link, receive } = accept(i, `a:${i}`);
-    receive(greeting(2));
+    receive(initialMessage(2));
     expect(link.isOpen).toBe(false);
   }
   expect(notes).toHaveLength(1);
@@ -211,7 +211,7 @@ test('messages arrive whole, however they are cut', () => {
   const { accept, messages } = open();
   const { receive } = accept();
   const stream = new JuteWriter();
-  stream.raw(greeting(3));
+  stream.raw(initialMessage(3));
   for (let i = 0; i < 3; i++) stream.raw(frame());
   for (const byte of stream.toBytes()) receive(Uint8Array.of(byte));
   expect(messages).toHaveLength(3);
@@ -224,7 +224,7 @@ test('what is sent can be read; to a server that is not connected nothing is sen
   const { mesh, accept } = open();
   mesh.send(3, own, 0);
   const { link, receive } = accept();
-  receive(greeting(3));
+  receive(initialMessage(3));
   mesh.send(3, own, 0);
   const [bytes] = link.sent;
   const end = notificationEnd(bytes, 0, bytes.length)!;
@@ -235,7 +235,7 @@ test('what is sent can be read; to a server that is not connected nothing is sen
 test('a malformed message is dropped, and an invalid frame closes the connection', () => {
   const { accept, messages, notes, mesh } = open();
   const { link, receive } = accept();
-  receive(greeting(3));
+  receive(initialMessage(3));
   const out = new JuteWriter();
   for (let i = 0; i < 5; i++) out.buffer(Uint8Array.of(1, 2, 3));
   out.raw(frame());
@@ -243,7 +243,7 @@ test('a malformed message is dropped, and an invalid frame closes the connection
   expect([link.isOpen, messages.length, notes.length]).toEqual([true, 1, 1]);
   for (const length of [0, -1, 0x80001]) {
     const again = accept();
-    again.receive(greeting(3));
+    again.receive(initialMessage(3));
     const bad = new JuteWriter();
     bad.int(length);
     again.receive(bad.toBytes());
@@ -271,21 +271,21 @@ test('connections without a handshake time out, and the oldest is evicted at the
 test('non-members are accepted up to a limit, and called back once', () => {
   const { accept, messages, hosts, dials, mesh, state } = open(5, configOf(6));
   const joiner = accept();
-  joiner.receive(greeting(9));
+  joiner.receive(initialMessage(9));
   joiner.receive(frame());
   expect(messages.map(([from]) => from)).toEqual([9]);
   mesh.closed(joiner.number, 0);
   expect([mesh.deadline, dials]).toEqual([Infinity, []]);
   state.quorums = new Quorums(configOf(1));
-  accept().receive(greeting(2, 'joiner', 77));
+  accept().receive(initialMessage(2, 'joiner', 77));
   expect(hosts()).toEqual(['joiner:77']);
   mesh.dialFailed(dials[0].number, 'refused', 0);
   expect(mesh.deadline).toBe(Infinity);
-  accept().receive(greeting(2, 'joiner', 0));
+  accept().receive(initialMessage(2, 'joiner', 0));
   expect(dials).toHaveLength(1);
   const all = Array.from({ length: meshLimits.nonMembersMax + 1 }, (_, i) => {
     const outsider = accept();
-    outsider.receive(greeting(100 + i));
+    outsider.receive(initialMessage(100 + i));
     return outsider.link.isOpen;
   });
   expect(all).toEqual([...all.slice(1).map(() => true), false]);
@@ -303,7 +303,7 @@ test('a server that does not read is disconnected and redialed', () => {
 test('a flood of votes is rate-limited, and stays in order', () => {
   const { accept, mesh, messages } = open();
   const { link, receive } = accept();
-  receive(greeting(3));
+  receive(initialMessage(3));
   const { messagesMax, rateWindowMs } = meshLimits;
   const votes = new JuteWriter();
   for (let round = 0; round < 2.5 * messagesMax; round++) writeNotification(votes, { ...own, round });
@@ -333,7 +333,7 @@ test('a connection is replaced if a vote gets no reply, because it may be dead',
 test('a connection stays if it receives anything, if no reply is due, or if there is a leader', () => {
   const { mesh, accept, state } = open();
   const { link, receive } = accept();
-  receive(greeting(3));
+  receive(initialMessage(3));
   mesh.send(3, own, 1000);
   receive(frame(), 1000 + meshLimits.answerMinMs - 1);
   mesh.tick(30_000);
@@ -348,7 +348,7 @@ test('a connection stays if it receives anything, if no reply is due, or if ther
 test('a late or unknown dial is closed', () => {
   const { mesh, answerDial, accept, connected } = open();
   mesh.configured(0);
-  accept().receive(greeting(3));
+  accept().receive(initialMessage(3));
   const late = answerDial(1, 1);
   expect([late.link.isOpen, late.link.sent, connected]).toEqual([false, [], [3]]);
   const unknown = new FakeLink('h:1');
@@ -387,7 +387,7 @@ test('a sender is verified by an outgoing connection or, for a larger id, by rea
     dials.findIndex(({ addresses }) => addresses[0].host === 'h1'),
   );
   const third = accept();
-  third.receive(greeting(3));
+  third.receive(initialMessage(3));
   expect([1, 3, 7].map((sid) => mesh.proofOf(sid))).toEqual(['dialed', 'none', 'none']);
   answerDial(1);
   expect(mesh.proofOf(3)).toBe('reached');

@@ -31,7 +31,7 @@ export interface ElectionMeshOptions extends DialOptions {
   readonly connected: (sid: number, now: number) => void;
   /** Last completed disk operation. A vote depends on the log being durable. */
   readonly durable?: () => DiskOp;
-  readonly note: (level: EnsembleNote['level'], message: string, facts?: EnsembleNote['facts']) => void;
+  readonly note: (level: EnsembleNote['level'], message: string, fields?: EnsembleNote['fields']) => void;
 }
 
 export class ElectionMesh {

@@ -37,5 +37,5 @@ export interface ElectionOptions {
   readonly newerConfig: (config: EnsembleConfig) => boolean;
   /** Called when all voters are empty: this server has lost nothing, and may vote. */
   readonly newEnsemble?: () => void;
-  readonly note: (level: EnsembleNote['level'], message: string, facts?: EnsembleNote['facts']) => void;
+  readonly note: (level: EnsembleNote['level'], message: string, fields?: EnsembleNote['fields']) => void;
 }

@@ -46,19 +46,19 @@ export class Admission {
 
   /** The handshake timeout, capped by initLimit. */
   get handshakeTimeoutMs(): number {
-    return Math.min(admissionLimits.handshakeTimeoutMs, this.#leading.known.options.initLimitMs);
+    return Math.min(admissionLimits.handshakeTimeoutMs, this.#leading.local.options.initLimitMs);
   }
 
   /** Evicts the oldest connection without a handshake if there are too many. Call before adding a connection. */
   makeRoom(): void {
-    const unidentified = this.#all(({ state }) => state === 'greeting');
+    const unidentified = this.#all(({ state }) => state === 'connected');
     if (unidentified.length >= admissionLimits.handshakesMax)
       this.#leading.drop(unidentified[0], `evicted: ${admissionLimits.handshakesMax} connections await a handshake`);
   }
 
   receiveHandshake(learner: LearnerProgress, packet: QuorumPacket, isObserver: boolean): void {
     const { sid, protocolVersion, configVersion } = readLearnerInfo(packet.data);
-    const { options, quorums } = this.#leading.known;
+    const { options, quorums } = this.#leading.local;
     if (protocolVersion < 0x10000)
       throw new ProtocolError(`protocol version ${protocolVersion} is no longer supported`);
     if (sid === options.sid) throw new ProtocolError(`server ${sid} connected to itself: two servers have this id`);
@@ -69,7 +69,7 @@ export class Admission {
     if (live !== undefined) return this.#wait(learner, handshake, live);
     if (older.length >= admissionLimits.perServerMax)
       this.#leading.drop(older[0], `server ${sid} exceeds the limit of ${admissionLimits.perServerMax} connections`);
-    const joiners = this.#all((other) => other.state !== 'greeting' && !quorums.knows(other.sid));
+    const joiners = this.#all((other) => other.state !== 'connected' && !quorums.knows(other.sid));
     if (!quorums.knows(sid) && joiners.length >= admissionLimits.joinersMax)
       throw new ProtocolError(
         `server ${sid} is in no configuration, and the limit of ${admissionLimits.joinersMax} non-members is reached`,
@@ -95,7 +95,7 @@ export class Admission {
 
   #wait(learner: LearnerProgress, handshake: Handshake, older: LearnerProgress): void {
     for (const [other, waiting] of this.#waiting) if (waiting.older === older) this.#refuse(other, older);
-    const { now, options } = this.#leading.known;
+    const { now, options } = this.#leading.local;
     const until = now + Math.min(options.syncLimitMs / 2, 2 * options.tickMs);
     learner.state = 'waiting';
     this.#waiting.set(learner, { handshake, older, until });
@@ -136,7 +136,7 @@ export class Admission {
   }
 
   tick(): void {
-    const { now } = this.#leading.known;
+    const { now } = this.#leading.local;
     for (const { older, until } of this.#waiting.values())
       if (now >= until)
         this.#leading.drop(older, `server ${older.sid} has reconnected, and its old connection is silent`);

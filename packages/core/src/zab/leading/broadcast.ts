@@ -23,12 +23,12 @@ import { Streams } from './streams.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { ZabDisk } from '../zab-disk.ts';
-import type { Application, Ordering, Term } from '../zab.ts';
+import type { Application, Ordering, RoleOwner } from '../zab.ts';
 
 export class Broadcast implements Ordering {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #disk: ZabDisk;
-  readonly #term: Term;
+  readonly #node: RoleOwner;
   readonly #app: Application;
   readonly #learners: ReadonlyMap<number, LearnerProgress>;
   readonly epochStart: Zxid;
@@ -47,16 +47,16 @@ export class Broadcast implements Ordering {
   /** Set once a reconfiguration designates another leader. Nothing is proposed or committed afterwards. */
   #isOver = false;
 
-  constructor({ known, disk, term, app }: RoleParts, epoch: number, learners: ReadonlyMap<number, LearnerProgress>) {
-    this.#known = known;
+  constructor({ local, disk, node, app }: RoleParts, epoch: number, learners: ReadonlyMap<number, LearnerProgress>) {
+    this.#local = local;
     this.#disk = disk;
-    this.#term = term;
+    this.#node = node;
     this.#app = app;
     this.#learners = learners;
     this.epochStart = epochStart(epoch);
     this.#streams = new Streams(learners, disk);
-    this.#pending = new PendingConfig(known, learners);
-    this.#confirmations = new Confirmations(known, this.epochStart);
+    this.#pending = new PendingConfig(local, learners);
+    this.#confirmations = new Confirmations(local, this.epochStart);
     this.#proposed = this.#traced = this.#ownAcked = this.#awaitedZxid = this.epochStart;
   }
 
@@ -66,7 +66,7 @@ export class Broadcast implements Ordering {
 
   /** Why the leader must step down: it lost its quorum, or its disk stalled and the other voters form a quorum. */
   get stepDownReason(): string | undefined {
-    const { now, options, quorums } = this.#known;
+    const { now, options, quorums } = this.#local;
     const isLate = this.#awaitedZxid > this.#ownAcked && now - this.#awaitedSince > options.syncLimitMs;
     const counts = !isLate || !quorums.isQuorum((sid) => sid !== options.sid);
     if (quorums.isQuorum((sid) => (sid === options.sid ? counts : isSyncedFollower(this.#learners, sid))))
@@ -90,10 +90,10 @@ export class Broadcast implements Ordering {
 
   end(zxid: Zxid, payload: Uint8Array): number {
     this.#proposed = zxid;
-    this.#known.history.append({ zxid, payload });
-    this.#known.stats.proposed(payload.length);
+    this.#local.history.append({ zxid, payload });
+    this.#local.stats.proposed(payload.length);
     if (this.#pending.proposed === undefined) this.#streams.propose(zxid, payload);
-    this.#term.requestTurn();
+    this.#node.requestTurn();
     return payload.length;
   }
 
@@ -104,7 +104,7 @@ export class Broadcast implements Ordering {
   /** From the proposal `zxid` on, a commit needs quorums of both the current configuration and `config`. */
   reconfigure(zxid: Zxid, config: EnsembleConfig): void {
     this.#pending.propose(zxid, config);
-    this.#term.configuration.propose(config);
+    this.#node.configuration.propose(config);
   }
 
   /**
@@ -116,8 +116,8 @@ export class Broadcast implements Ordering {
   }
 
   turn(): void {
-    const { now, options } = this.#known;
-    if (this.#traced < this.#proposed) this.#known.traced('proposed', options.sid, this.#traced, this.#proposed);
+    const { now, options } = this.#local;
+    if (this.#traced < this.#proposed) this.#local.traced('proposed', options.sid, this.#traced, this.#proposed);
     this.#traced = this.#proposed;
     if (this.#awaitedZxid <= this.#ownAcked) {
       this.#awaitedZxid = this.#proposed;
@@ -138,9 +138,9 @@ export class Broadcast implements Ordering {
   accepted(zxid: Zxid): void {
     invariant(zxid <= this.#proposed, 'only proposed zxids become durable', { zxid, last: this.#proposed });
     if (zxid <= this.#ownAcked) return;
-    this.#known.traced('accepted', this.#known.options.sid, this.#ownAcked, zxid);
+    this.#local.traced('accepted', this.#local.options.sid, this.#ownAcked, zxid);
     this.#ownAcked = zxid;
-    if (zxid < this.#awaitedZxid) this.#awaitedSince = this.#known.now;
+    if (zxid < this.#awaitedZxid) this.#awaitedSince = this.#local.now;
     this.tryCommit();
   }
 
@@ -148,15 +148,15 @@ export class Broadcast implements Ordering {
   acknowledged(learner: LearnerProgress, zxid: Zxid): void {
     if (zxid <= learner.acked || zxid > this.#proposed) return;
     learner.acked = zxid;
-    if (zxid < learner.awaitedZxid) learner.awaitedSince = this.#known.now;
+    if (zxid < learner.awaitedZxid) learner.awaitedSince = this.#local.now;
   }
 
   // Committing proposals that a quorum has acknowledged.
 
   tryCommit(): void {
-    const { history } = this.#known;
+    const { history } = this.#local;
     if (this.#isOver) return;
-    traceAccepted(this.#known, this.#learners);
+    traceAccepted(this.#local, this.#learners);
     for (let target = this.#committable(); target > history.committed; target = this.#committable()) {
       const pending = this.#pending.proposed;
       // Stop at a reconfig, because it changes the quorum for later proposals.
@@ -174,7 +174,7 @@ export class Broadcast implements Ordering {
 
   /** The last proposal acknowledged by all the quorums that it needs. */
   #committable(): Zxid {
-    const { history, quorums } = this.#known;
+    const { history, quorums } = this.#local;
     const pending = this.#pending.proposed;
     if (pending === undefined) return this.#highest((has) => quorums.isQuorum(has));
     const old = this.#highest((has) => quorums.committed.isQuorum(has));
@@ -187,7 +187,7 @@ export class Broadcast implements Ordering {
 
   /** The highest zxid that a quorum has acknowledged. */
   #highest(isQuorum: (has: (sid: number) => boolean) => boolean): Zxid {
-    let highest = this.#known.history.committed;
+    let highest = this.#local.history.committed;
     const consider = (mark: Zxid): void => {
       // The start of the epoch is not a proposal.
       if (mark <= highest || mark <= this.epochStart) return;
@@ -199,13 +199,13 @@ export class Broadcast implements Ordering {
   }
 
   #ackedBy(sid: number): number {
-    if (sid === this.#known.options.sid) return this.#ownAcked;
+    if (sid === this.#local.options.sid) return this.#ownAcked;
     for (const learner of this.#learners.values()) if (learner.sid === sid && learner.hasHistory) return learner.acked;
     return -1;
   }
 
   #commit(to: Zxid): void {
-    const { history, options } = this.#known;
+    const { history, options } = this.#local;
     const from = history.committed;
     invariant(to > from && to <= this.#sent, 'a leader commits only what it has sent, and only once');
     const { hasObservers } = this.#streams;
@@ -218,7 +218,7 @@ export class Broadcast implements Ordering {
     }
     history.commit(to);
     this.#hasCommitted = true;
-    this.#known.traced('decided', options.sid, from, to);
+    this.#local.traced('decided', options.sid, from, to);
     this.#app.committed(to);
     invariant(this.#app.applied === to, 'a leader has applied exactly what it has committed');
     history.trim(this.#needed());
@@ -226,7 +226,7 @@ export class Broadcast implements Ordering {
 
   /** Entries after this zxid must stay in memory: they are uncommitted, or a synchronizing learner needs them. */
   #needed(): Zxid {
-    let needed = this.#known.history.committed;
+    let needed = this.#local.history.committed;
     for (const learner of this.#learners.values())
       if (learner.state === 'sending' && learner.cursor < needed) needed = learner.cursor;
     return needed;
@@ -238,15 +238,15 @@ export class Broadcast implements Ordering {
     const designated = this.#pending.designate(config);
     this.#streams.activate(zxid, txn, designated);
     this.#streams.flush();
-    this.#term.activate(config);
-    if (designated === this.#known.options.sid) return this.#proposeFrom(zxid);
+    this.#node.activate(config);
+    if (designated === this.#local.options.sid) return this.#proposeFrom(zxid);
     this.#isOver = true;
-    this.#term.leave(`server ${designated} leads from now on`, undefined, 'info');
+    this.#node.leave(`server ${designated} leads from now on`, undefined, 'info');
   }
 
   /** Sends the proposals that were held until the reconfig committed. */
   #proposeFrom(committed: Zxid): void {
-    const { history } = this.#known;
+    const { history } = this.#local;
     for (let i = history.indexAfter(committed); i < history.length; i++) {
       const { zxid, payload } = history.at(i)!;
       this.#streams.propose(zxid, payload);
@@ -257,7 +257,7 @@ export class Broadcast implements Ordering {
 
   confirm(done: () => void): void {
     this.#confirmations.ask(this.#proposed, done);
-    this.#term.requestTurn();
+    this.#node.requestTurn();
   }
 
   answerSync(learner: LearnerProgress): void {
@@ -266,7 +266,7 @@ export class Broadcast implements Ordering {
 
   moved(session: SessionId, from: number): void {
     for (const learner of this.#learners.values()) {
-      if (learner.sid !== from || learner.make !== 'corral' || learner.state !== 'serving') continue;
+      if (learner.sid !== from || learner.software !== 'corral' || learner.state !== 'serving') continue;
       this.sendTo(learner, (out) => writeMoved(out, session));
     }
   }
@@ -276,7 +276,7 @@ export class Broadcast implements Ordering {
     const answers = new Map<LearnerProgress, number>();
     this.flushStreams();
     for (const learner of this.#learners.values()) {
-      if (learner.isForwarded) measureQueue(this.#known, learner);
+      if (learner.isForwarded) measureQueue(this.#local, learner);
       if (learner.state !== 'serving') continue;
       writePacket(learner.out, packetTypes.ping, this.#proposed);
       answers.set(learner, ++learner.pings);
@@ -300,7 +300,7 @@ export class Broadcast implements Ordering {
 
   /** Prepares a synchronized learner for the broadcast. A follower is sent the outstanding proposals. */
   joins(learner: LearnerProgress): void {
-    const { history } = this.#known;
+    const { history } = this.#local;
     const { cursor } = learner;
     invariant(cursor >= history.base, 'a new learner needs no evicted proposal', { cursor, base: history.base });
     this.flushStreams();
@@ -332,10 +332,10 @@ function measureQueue({ now, stats }: MemberState, learner: LearnerProgress): vo
 }
 
 /** Records each learner's new ACKs in the trace as one range. */
-function traceAccepted(known: MemberState, learners: ReadonlyMap<number, LearnerProgress>): void {
+function traceAccepted(local: MemberState, learners: ReadonlyMap<number, LearnerProgress>): void {
   for (const learner of learners.values()) {
     if (learner.acked <= learner.traced) continue;
-    known.traced('accepted', learner.sid, learner.traced, learner.acked);
+    local.traced('accepted', learner.sid, learner.traced, learner.acked);
     learner.traced = learner.acked;
   }
 }

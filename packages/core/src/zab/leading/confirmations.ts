@@ -16,12 +16,12 @@ interface PendingSync {
 }
 
 export class Confirmations {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #epochStart: Zxid;
   readonly #syncs: PendingSync[] = [];
 
-  constructor(known: MemberState, epochStart: Zxid) {
-    this.#known = known;
+  constructor(local: MemberState, epochStart: Zxid) {
+    this.#local = local;
     this.#epochStart = epochStart;
   }
 
@@ -77,11 +77,11 @@ export class Confirmations {
   }
 
   #isUncommitted(after: Zxid): boolean {
-    return after > this.#known.history.committed && after > this.#epochStart;
+    return after > this.#local.history.committed && after > this.#epochStart;
   }
 
   #isConfirmed(needed: ReadonlyMap<LearnerProgress, number>): boolean {
-    const { quorums, options } = this.#known;
+    const { quorums, options } = this.#local;
     return quorums.isQuorum((sid) => {
       if (sid === options.sid) return true;
       for (const [learner, count] of needed)

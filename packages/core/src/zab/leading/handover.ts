@@ -14,14 +14,14 @@ import type { MemberState } from '../member-state.ts';
 const ownersMax = Math.floor((limits.fieldBytesMax - 8) / 16);
 
 export class HandOver {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #broadcast: Broadcast;
   readonly #asked = new Set<LearnerProgress>();
   /** Learners that have confirmed that they forward no more requests. A subset of `#asked`. */
   readonly #holding = new Set<LearnerProgress>();
 
-  constructor(known: MemberState, broadcast: Broadcast, learners: Iterable<LearnerProgress>) {
-    this.#known = known;
+  constructor(local: MemberState, broadcast: Broadcast, learners: Iterable<LearnerProgress>) {
+    this.#local = local;
     this.#broadcast = broadcast;
     for (const learner of learners) this.#ask(learner);
   }
@@ -53,7 +53,7 @@ export class HandOver {
    * announcement, because the others follow only a leader that already has a quorum.
    */
   successor(next: 'self' | 'another', self: 'stays' | 'stops'): number | undefined {
-    const { options, quorums } = this.#known;
+    const { options, quorums } = this.#local;
     const confirmed = [...this.#holding].filter(({ isGone, isObserver }) => !isGone && !isObserver);
     const follows = (sid: number): boolean =>
       sid === options.sid ? self === 'stays' : confirmed.some((learner) => learner.sid === sid);
@@ -70,7 +70,7 @@ export class HandOver {
 
   /** Announces the successor. False if the session owners do not fit into a packet. */
   finish(successor: number, owners: ReadonlyMap<SessionId, number>): boolean {
-    invariant(this.#known.quorums.isVoter(successor), 'the successor in a handover is a voter', { successor });
+    invariant(this.#local.quorums.isVoter(successor), 'the successor in a handover is a voter', { successor });
     if (owners.size > ownersMax) return false;
     for (const learner of this.#holding) {
       this.#broadcast.sendTo(learner, (out) => {

@@ -36,8 +36,8 @@ export interface DiscoveryNext {
 
 export class LeaderDiscovery {
   readonly #leading: Leading;
-  readonly #known: MemberState;
-  readonly #parts: Pick<RoleParts, 'app' | 'disk' | 'term' | 'identity' | 'roster'>;
+  readonly #local: MemberState;
+  readonly #parts: Pick<RoleParts, 'app' | 'disk' | 'node' | 'identity' | 'roster'>;
   readonly #next: DiscoveryNext;
   readonly #discovery: Discovery;
   /** The leader's last zxid at its election. */
@@ -48,18 +48,18 @@ export class LeaderDiscovery {
   #isChosen = false;
 
   constructor(parts: RoleParts, leading: Leading, next: DiscoveryNext) {
-    const { known } = parts;
+    const { local } = parts;
     this.#parts = parts;
     this.#leading = leading;
-    this.#known = known;
+    this.#local = local;
     this.#next = next;
-    this.#initialLast = known.history.last;
-    const start = Math.max(known.epochs.accepted, known.claims.floor(known.now));
-    this.#discovery = new Discovery(known.options.sid, start, (has) => known.quorums.isQuorum(has));
+    this.#initialLast = local.history.last;
+    const start = Math.max(local.epochs.accepted, local.claims.floor(local.now));
+    this.#discovery = new Discovery(local.options.sid, start, (has) => local.quorums.isQuorum(has));
   }
 
   start(): void {
-    const { options, epochs } = this.#known;
+    const { options, epochs } = this.#local;
     if (this.#discovery.followerInfo(options.sid, epochs.accepted)) this.#epochFound();
     else if (this.#discovery.isUsedUp) this.#usedUp();
   }
@@ -76,7 +76,7 @@ export class LeaderDiscovery {
 
   /** Handles FOLLOWERINFO or OBSERVERINFO. */
   handshake(learner: LearnerProgress, { sid, accepted, configVersion, isObserver }: Handshake): void {
-    const { quorums, options, epochs, claims, now } = this.#known;
+    const { quorums, options, epochs, claims, now } = this.#local;
     const { epoch } = this.#discovery;
     if (configVersion > quorums.newest.version && options.reconfigEnabled && !this.#leading.isServing)
       throw new ProtocolError(`the learner's configuration (${formatZxid(configVersion)}) is newer than this leader's`);
@@ -93,9 +93,9 @@ export class LeaderDiscovery {
     learner.state = 'promised';
     learner.hasHigherEpoch = hasHigherEpoch;
     if (hasHigherEpoch && isVoter && !this.#canDoWithout()) {
-      this.#known.stats.disloyalVoters++;
+      this.#local.stats.disloyalVoters++;
       claims.adopt(epochs.accepted);
-      return this.#parts.term.leave(
+      return this.#parts.node.leave(
         `voter ${sid} has accepted the higher epoch ${accepted}, and is needed for a quorum`,
       );
     }
@@ -110,18 +110,18 @@ export class LeaderDiscovery {
 
   /** True if the connected voters that can accept this epoch are a quorum without those that claim a higher one. */
   #canDoWithout(): boolean {
-    const { options, quorums } = this.#known;
+    const { options, quorums } = this.#local;
     const may = new Set([options.sid]);
     for (const { sid, state, hasHigherEpoch } of this.#leading.learners.values())
-      if (!hasHigherEpoch && state !== 'greeting' && state !== 'waiting' && state !== 'gone') may.add(sid);
+      if (!hasHigherEpoch && state !== 'connected' && state !== 'waiting' && state !== 'gone') may.add(sid);
     return quorums.isQuorum(may);
   }
 
   #usedUp(): void {
-    this.#known.note('error', 'no epoch is left: lower acceptedEpoch and currentEpoch on all members', {
+    this.#local.note('error', 'no epoch is left: lower acceptedEpoch and currentEpoch on all members', {
       last: epochMax,
     });
-    this.#parts.term.leave(`no epoch is left: the maximum ${epochMax} is already accepted`);
+    this.#parts.node.leave(`no epoch is left: the maximum ${epochMax} is already accepted`);
   }
 
   #epochFound(): void {
@@ -129,7 +129,7 @@ export class LeaderDiscovery {
     this.#leading.restartClock();
     this.#parts.disk.writeEpoch('acceptedEpoch', epoch, () => {
       this.#informWaiting();
-      if (this.#discovery.ackEpoch(this.#known.options.sid)) this.#epochPromised();
+      if (this.#discovery.ackEpoch(this.#local.options.sid)) this.#epochPromised();
     });
   }
 
@@ -140,7 +140,7 @@ export class LeaderDiscovery {
   #inform(learner: LearnerProgress): void {
     // Send a non-member LEADERINFO only after discovery: if it accepted an epoch that then failed, no later leader
     // would raise its own epoch to admit it.
-    if (!this.#isOver && !this.#known.quorums.knows(learner.sid)) return;
+    if (!this.#isOver && !this.#local.quorums.knows(learner.sid)) return;
     learner.state = 'informed';
     const frame = beginPacket(learner.out, packetTypes.leaderInfo, epochStart(this.#discovery.epoch!));
     writeLeaderInfo(learner.out);
@@ -152,7 +152,7 @@ export class LeaderDiscovery {
     if (learner.hasHigherEpoch) throw new ProtocolError('ACKEPOCH from a learner that has accepted a higher epoch');
     if (learner.state !== 'informed') throw new ProtocolError(`unexpected ACKEPOCH in learner state ${learner.state}`);
     const current = readAckEpoch(packet.data);
-    const { epochs, quorums } = this.#known;
+    const { epochs, quorums } = this.#local;
     const { identity } = this.#parts;
     learner.lastZxid = packet.zxid;
     learner.historyId = readHistoryId(packet.data);
@@ -160,7 +160,7 @@ export class LeaderDiscovery {
     if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return this.#rejectForeignHistory(learner);
     learner.state = 'acknowledged';
     const roster = parseRoster(readRosterBytes(packet.data));
-    learner.make = roster === undefined ? 'apache' : 'corral';
+    learner.software = roster === undefined ? 'apache' : 'corral';
     learner.key = roster?.key ?? '';
     if (this.#isOver) return this.#next.joined(learner);
     if (current === undefined) return; // the learner had already accepted this epoch, so its ACK does not count
@@ -184,10 +184,10 @@ export class LeaderDiscovery {
         this.#informWaiting();
         this.#next.promised(epoch);
       });
-    invariant(!this.#isChosen && epoch === this.#known.epochs.accepted, 'discovery ends once, in the accepted epoch');
+    invariant(!this.#isChosen && epoch === this.#local.epochs.accepted, 'discovery ends once, in the accepted epoch');
     this.#isChosen = true;
-    this.#parts.roster.call(promised.filter(({ make }) => make === 'corral'));
-    this.#parts.disk.secureBase(() => identity.choose(promised, enter));
+    this.#parts.roster.call(promised.filter(({ software }) => software === 'corral'));
+    this.#parts.disk.ensureSnapshot(() => identity.choose(promised, enter));
     for (const learner of promised)
       if (identity.contradicts(learner.historyId ?? 0, true)) this.#rejectForeignHistory(learner);
   }
@@ -206,6 +206,6 @@ export class LeaderDiscovery {
       );
     const isInMinority = identity.refused(learner.sid, learner.historyId ?? 0, this.#leading.isServing);
     this.#leading.drop(learner, 'history id differs');
-    if (isInMinority) this.#parts.term.leave('a quorum has a different history id');
+    if (isInMinority) this.#parts.node.leave('a quorum has a different history id');
   }
 }

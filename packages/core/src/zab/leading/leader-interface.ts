@@ -4,7 +4,7 @@ import type { LearnerProgress } from './learner-progress.ts';
 import type { MemberState } from '../member-state.ts';
 
 export interface Leading {
-  readonly known: MemberState;
+  readonly local: MemberState;
   /** The connected learners, by connection number. */
   readonly learners: ReadonlyMap<number, LearnerProgress>;
   /** True once a quorum has acknowledged NEWLEADER. */

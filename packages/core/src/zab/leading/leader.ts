@@ -28,7 +28,7 @@ type Handler = (leader: Leader, learner: LearnerProgress, packet: QuorumPacket) 
 
 export class Leader implements Role, Leading {
   readonly kind = 'leading';
-  readonly known: MemberState;
+  readonly local: MemberState;
   readonly #parts: RoleParts;
   readonly #learners = new Map<number, LearnerProgress>();
   readonly #admission: Admission;
@@ -45,12 +45,12 @@ export class Leader implements Role, Leading {
   #handOver: HandOver | undefined;
 
   constructor(parts: RoleParts) {
-    const { known, term } = parts;
-    this.known = known;
+    const { local, node } = parts;
+    this.local = local;
     this.#parts = parts;
-    this.#phaseDeadline = known.now + known.options.initLimitMs;
+    this.#phaseDeadline = local.now + local.options.initLimitMs;
     this.#requests = new LearnerRequests(parts, this);
-    this.#rateLimit = new LearnerRateLimit(() => term.requestTurn());
+    this.#rateLimit = new LearnerRateLimit(() => node.requestTurn());
     const synchronizer = new Synchronizer(parts, this, () => this.#established());
     this.#synchronizer = synchronizer;
     this.#discovery = new LeaderDiscovery(parts, this, {
@@ -90,7 +90,7 @@ export class Leader implements Role, Leading {
 
   opened(connection: number, link: PeerLink): void {
     invariant(!this.#learners.has(connection), 'a connection is opened once', { connection });
-    const { now } = this.known;
+    const { now } = this.local;
     this.#admission.makeRoom();
     this.#learners.set(
       connection,
@@ -143,14 +143,14 @@ export class Leader implements Role, Leading {
     if (learner?.state !== 'sending') return;
     // Resume sending in the next event loop turn: a fast link would drain again at once and starve other sockets.
     this.#drained.add(learner);
-    this.#parts.term.requestTurn();
+    this.#parts.node.requestTurn();
   }
 
   closed(connection: number): void {
     const learner = this.#learners.get(connection);
     if (learner === undefined) return;
     this.#learners.delete(connection);
-    if (!learner.isGone) logDisconnect(this.known, learner, 'the learner closed the connection');
+    if (!learner.isGone) logDisconnect(this.local, learner, 'the learner closed the connection');
     this.#forget(learner);
   }
 
@@ -160,7 +160,7 @@ export class Leader implements Role, Leading {
 
   drop(learner: LearnerProgress, reason: string): void {
     if (learner.isGone) return;
-    logDisconnect(this.known, learner, reason);
+    logDisconnect(this.local, learner, reason);
     learner.flush(this.#parts.disk.durable);
     this.#forget(learner);
     learner.link.close();
@@ -195,9 +195,9 @@ export class Leader implements Role, Leading {
   ]);
 
   #packet(learner: LearnerProgress, packet: QuorumPacket): void {
-    const { now, options } = this.known;
-    const isGreeting = packet.type === packetTypes.followerInfo || packet.type === packetTypes.observerInfo;
-    if (learner.state === 'waiting' || (learner.state === 'greeting') !== isGreeting)
+    const { now, options } = this.local;
+    const isLearnerInfo = packet.type === packetTypes.followerInfo || packet.type === packetTypes.observerInfo;
+    if (learner.state === 'waiting' || (learner.state === 'connected') !== isLearnerInfo)
       throw new ProtocolError(`unexpected ${packetNames.get(packet.type) ?? packet.type} in state ${learner.state}`);
     this.#admission.received(learner);
     learner.deadline = now + (learner.isForwarded && learner.hasHistory ? options.syncLimitMs : options.initLimitMs);
@@ -209,7 +209,7 @@ export class Leader implements Role, Leading {
     this.#synchronizer.acknowledged(learner, zxid);
     if (hasHistory || !learner.hasHistory) return;
     this.#admission.settle(learner);
-    this.known.claims.isIn(learner.sid);
+    this.local.claims.isIn(learner.sid);
     this.#handOver?.include(learner);
   }
 
@@ -224,7 +224,7 @@ export class Leader implements Role, Leading {
     for (const learner of this.#drained)
       if (this.#drained.delete(learner) && !learner.isGone) this.#synchronizer.feed(learner);
     this.#broadcast?.turn();
-    if (this.isServing && counterOf(this.#synchronizer.lastProposed) >= this.known.options.counterMax)
+    if (this.isServing && counterOf(this.#synchronizer.lastProposed) >= this.local.options.counterMax)
       this.#parts.app.beginHandOver('the zxid counter is nearly exhausted: starting a new epoch');
   }
 
@@ -238,17 +238,17 @@ export class Leader implements Role, Leading {
   /** Starts a handover. Undefined if this leader is not established yet. */
   handOver(): HandOver | undefined {
     if (!this.isServing) return undefined;
-    return (this.#handOver ??= new HandOver(this.known, this.#broadcast!, this.#learners.values()));
+    return (this.#handOver ??= new HandOver(this.local, this.#broadcast!, this.#learners.values()));
   }
 
   // Timeouts and pings.
 
   restartClock(): void {
-    this.#phaseDeadline = this.known.now + this.known.options.initLimitMs;
+    this.#phaseDeadline = this.local.now + this.local.options.initLimitMs;
   }
 
   #established(): void {
-    const { now, options } = this.known;
+    const { now, options } = this.local;
     this.#phaseDeadline = Infinity;
     this.#nextPing = now + options.tickMs / 2;
     this.#nextCheck = now + options.tickMs;
@@ -261,12 +261,12 @@ export class Leader implements Role, Leading {
   }
 
   tick(): void {
-    const { now, options } = this.known;
+    const { now, options } = this.local;
     if (now >= this.#phaseDeadline) {
-      this.known.claims.adopt(this.known.epochs.accepted);
+      this.local.claims.adopt(this.local.epochs.accepted);
       const uncounted = uncountedBy(this);
       const why = uncounted.length === 0 ? '' : `; connected without a vote: ${serverList(uncounted)}`;
-      return this.#parts.term.leave(`no quorum of followers within ${options.initLimitMs} ms (${this.phase})${why}`);
+      return this.#parts.node.leave(`no quorum of followers within ${options.initLimitMs} ms (${this.phase})${why}`);
     }
     this.#dropLate();
     this.#admission.tick();
@@ -278,30 +278,30 @@ export class Leader implements Role, Leading {
     if (now < this.#nextCheck) return;
     this.#nextCheck = now + options.tickMs;
     const reason = this.#broadcast!.stepDownReason;
-    if (reason !== undefined) return this.#parts.term.leave(reason);
+    if (reason !== undefined) return this.#parts.node.leave(reason);
     this.#grantEpochClaim();
   }
 
   /** Starts a new epoch for a member that cannot join because it has accepted a higher one. */
   #grantEpochClaim(): void {
-    const { known } = this;
-    const sid = known.claims.due(known.now, (member) => this.#parts.term.election.lookedAt(member));
+    const { local } = this;
+    const sid = local.claims.due(local.now, (member) => this.#parts.node.election.lookedAt(member));
     if (sid === undefined) return;
-    known.stats.disloyalVoters++;
-    known.claims.granted(known.now);
-    known.claims.adopt(known.epochs.accepted);
+    local.stats.disloyalVoters++;
+    local.claims.granted(local.now);
+    local.claims.adopt(local.epochs.accepted);
     this.#parts.app.beginHandOver(`server ${sid} has accepted a higher epoch: starting a new epoch to let it join`);
   }
 
   #dropLate(): void {
-    const { now, options } = this.known;
+    const { now, options } = this.local;
     for (const learner of [...this.#learners.values()]) {
       if (learner.isGone || (this.isServing && this.#synchronizer.dropIfIncompatible(learner))) continue;
       if (learner.link.backlog > backlogMax && learner.state !== 'sending')
         this.drop(learner, `send backlog exceeds ${backlogMax} bytes`);
       else if (now >= learner.deadline)
-        this.drop(learner, `timed out in state ${learner.state} (${timeoutOf(learner, this.known, this.#admission)})`);
-      else if (isAckOverdue(learner, this.known))
+        this.drop(learner, `timed out in state ${learner.state} (${timeoutOf(learner, this.local, this.#admission)})`);
+      else if (isAckOverdue(learner, this.local))
         this.drop(learner, `no ACK within syncLimit (${options.syncLimitMs} ms)`);
     }
   }
@@ -325,10 +325,10 @@ export class Leader implements Role, Leading {
 }
 
 /** Voters that have acknowledged the epoch without a last zxid, which discovery does not count. */
-export const uncountedBy = ({ learners, known }: Leader): number[] =>
+export const uncountedBy = ({ learners, local }: Leader): number[] =>
   [...learners.values()]
     .filter(
-      ({ sid, state, lastZxid }) => state === 'acknowledged' && lastZxid === zxidNone && known.quorums.isVoter(sid),
+      ({ sid, state, lastZxid }) => state === 'acknowledged' && lastZxid === zxidNone && local.quorums.isVoter(sid),
     )
     .map(({ sid }) => sid);
 
@@ -337,6 +337,6 @@ const isAckOverdue = (learner: LearnerProgress, { now, options }: MemberState): 
 
 /** Names the limit that set a learner's deadline, for the log. */
 function timeoutOf({ state, hasHistory }: LearnerProgress, { options }: MemberState, admission: Admission): string {
-  if (state === 'greeting') return `no handshake within ${admission.handshakeTimeoutMs} ms`;
+  if (state === 'connected') return `no handshake within ${admission.handshakeTimeoutMs} ms`;
   return hasHistory ? `syncLimit, ${options.syncLimitMs} ms` : `initLimit, ${options.initLimitMs} ms`;
 }

@@ -12,23 +12,23 @@ export function logLearner(
   kind: string,
   level: EnsembleNote['level'],
   message: string,
-  facts: NonNullable<EnsembleNote['facts']>,
+  fields: NonNullable<EnsembleNote['fields']>,
   allowsBurst = true,
 ): void {
   const isMember = quorums.knows(sid);
   const who = isMember ? `server ${sid}` : 'a non-member';
-  repeated.write(now, `${who} ${kind}`, level, message, facts, isMember && allowsBurst ? burstMax : 1);
+  repeated.write(now, `${who} ${kind}`, level, message, fields, isMember && allowsBurst ? burstMax : 1);
 }
 
 export function logDisconnect(
-  known: MemberState,
+  local: MemberState,
   { sid, state, link, hasHistory }: LearnerProgress,
   reason: string,
 ): void {
-  const facts = { sid, address: link.address, reason };
+  const fields = { sid, address: link.address, reason };
   const what = hasHistory ? `lost the connection to learner ${sid}` : 'connection to a learner closed';
   const kind = `lost ${hasHistory ? '' : `${state} ${hostOf(link)} ${reason.replace(/\d+/g, '')}`}`;
-  logLearner(known, sid, kind, 'warn', what, facts, hasHistory);
+  logLearner(local, sid, kind, 'warn', what, fields, hasHistory);
 }
 
 const hostOf = ({ address }: PeerLink): string => address.replace(/:\d+$/, '');

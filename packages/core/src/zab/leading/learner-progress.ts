@@ -9,7 +9,7 @@ export const handshakeBytesMax = 4096;
 
 /**
  * The states of a learner, in order:
- * - greeting: FOLLOWERINFO or OBSERVERINFO has not arrived.
+ * - connected: FOLLOWERINFO or OBSERVERINFO has not arrived.
  * - waiting: another live connection has the same server id.
  * - promised: has reported its accepted epoch, and awaits LEADERINFO.
  * - informed: LEADERINFO is sent.
@@ -20,7 +20,7 @@ export const handshakeBytesMax = 4096;
  * - gone: disconnected.
  */
 export type LearnerState =
-  'greeting' | 'waiting' | 'promised' | 'informed' | 'acknowledged' | 'sending' | 'synchronised' | 'serving' | 'gone';
+  'connected' | 'waiting' | 'promised' | 'informed' | 'acknowledged' | 'sending' | 'synchronised' | 'serving' | 'gone';
 
 export class LearnerProgress {
   readonly connection: number;
@@ -28,7 +28,7 @@ export class LearnerProgress {
   readonly reader: PacketReader;
   /** Packets for this learner only. Always flushed before the next broadcast bytes. */
   readonly out = new JuteWriter(1024);
-  state: LearnerState = 'greeting';
+  state: LearnerState = 'connected';
   sid = -1;
   isObserver = false;
   /** Version of the learner's active configuration. */
@@ -41,7 +41,7 @@ export class LearnerProgress {
   currentEpoch = -1;
   historyId: number | undefined;
   /** The learner's implementation; `unknown` until ACKEPOCH. */
-  make: 'unknown' | 'corral' | 'apache' = 'unknown';
+  software: 'unknown' | 'corral' | 'apache' = 'unknown';
   /** The learner's key for session passwords; empty if it sent none. */
   key = '';
   /** True from the ACK of NEWLEADER until the disconnect. Only then do the learner's ACKs count toward a quorum. */
@@ -93,7 +93,7 @@ export class LearnerProgress {
   /** Buffers received bytes. Throws ProtocolError above the size limit of the handshake. */
   push(bytes: Uint8Array, start: number, end: number): void {
     this.#received += end - start;
-    if ((this.state === 'greeting' || this.state === 'waiting') && this.#received > handshakeBytesMax)
+    if ((this.state === 'connected' || this.state === 'waiting') && this.#received > handshakeBytesMax)
       throw new ProtocolError(`the learner sent more than ${handshakeBytesMax} bytes during the handshake`);
     this.reader.push(bytes, start, end);
   }

@@ -57,9 +57,9 @@ export class LearnerRequests {
   revalidate(learner: LearnerProgress, { data }: QuorumPacket, broadcast: Broadcast | undefined): void {
     if (!this.#leading.isServing || broadcast === undefined)
       throw new ProtocolError('a learner sent REVALIDATE before the leader is established');
-    const { known, app } = this.#parts;
+    const { local, app } = this.#parts;
     const { session, timeoutMs } = readRevalidateRequest(data);
-    known.stats.revalidations++;
+    local.stats.revalidations++;
     const valid = app.pipeline.proposals?.revalidateFor(learner.sid, session, timeoutMs) ?? false;
     broadcast.sendTo(learner, (out) => {
       const frame = beginPacket(out, packetTypes.revalidate, zxidNone);
@@ -70,17 +70,17 @@ export class LearnerRequests {
 
   /** Receives the names, addresses and identities ("labels") of a learner's clients, for the server to store. */
   labels({ sid, state }: LearnerProgress, packet: QuorumPacket): void {
-    if (state === 'serving') receiveLabels(this.#parts.known, sid, packet);
+    if (state === 'serving') receiveLabels(this.#parts.local, sid, packet);
   }
 
   /** Handles a learner's report of a digest mismatch, sent just before it disconnects. */
   differs(learner: LearnerProgress, zxid: Zxid): void {
     if (learner.state !== 'serving') throw new ProtocolError('a learner reported a digest mismatch before UPTODATE');
     const what = `learner ${learner.sid} reports a digest mismatch with this leader`;
-    const { known, divergence, term } = this.#parts;
-    const facts = { sid: learner.sid, zxid: formatZxid(zxid) };
-    logLearner(known, learner.sid, 'differs', 'error', what, facts);
+    const { local, divergence, node } = this.#parts;
+    const fields = { sid: learner.sid, zxid: formatZxid(zxid) };
+    logLearner(local, learner.sid, 'differs', 'error', what, fields);
     if (learner.isObserver) return;
-    if (divergence.reported(learner.sid)) term.leave('a quorum has reported a digest mismatch with this leader');
+    if (divergence.reported(learner.sid)) node.leave('a quorum has reported a digest mismatch with this leader');
   }
 }

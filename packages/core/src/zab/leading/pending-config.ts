@@ -17,12 +17,12 @@ interface ProposedConfig {
 }
 
 export class PendingConfig {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #learners: ReadonlyMap<number, LearnerProgress>;
   #proposed: ProposedConfig | undefined;
 
-  constructor(known: MemberState, learners: ReadonlyMap<number, LearnerProgress>) {
-    this.#known = known;
+  constructor(local: MemberState, learners: ReadonlyMap<number, LearnerProgress>) {
+    this.#local = local;
     this.#learners = learners;
   }
 
@@ -32,7 +32,7 @@ export class PendingConfig {
 
   /** Validates a reconfig request. Returns the new configuration with version `zxid`, or an error code. */
   plan(request: ReconfigRequest, expectedVersion: bigint, zxid: Zxid): EnsembleConfig | number {
-    const { quorums, options } = this.#known;
+    const { quorums, options } = this.#local;
     const current = quorums.committed.config;
     if (this.#proposed !== undefined || quorums.lastSeen !== undefined) return errorCodes.ReconfigInProgress;
     if (expectedVersion !== -1n && expectedVersion !== BigInt(current.version)) return errorCodes.BadVersion;
@@ -47,7 +47,7 @@ export class PendingConfig {
         : errorCodes.NewConfigNoQuorum;
     } catch (error) {
       if (!(error instanceof EnsembleConfigError)) throw error;
-      this.#known.note('warn', 'a reconfiguration was refused', { reason: error.message });
+      this.#local.note('warn', 'a reconfiguration was refused', { reason: error.message });
       return errorCodes.BadArguments;
     }
   }
@@ -65,7 +65,7 @@ export class PendingConfig {
 
   /** The leader of the new configuration: this server if it stays a voter, else the voter with the highest ACK. */
   designate({ members }: EnsembleConfig): number {
-    const { sid } = this.#known.options;
+    const { sid } = this.#local.options;
     if (members.get(sid)?.role === 'participant') return sid;
     let best: LearnerProgress | undefined;
     for (const learner of this.#learners.values()) {

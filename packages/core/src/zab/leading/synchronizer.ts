@@ -28,7 +28,7 @@ import type { RoleParts } from '../role-parts.ts';
 
 export class Synchronizer {
   readonly #leading: Leading;
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #parts: RoleParts;
   /** The leader's last zxid at its election. */
   readonly #initialLast: Zxid;
@@ -39,13 +39,13 @@ export class Synchronizer {
 
   /** `established` is called once, when a quorum has acknowledged NEWLEADER. */
   constructor(parts: RoleParts, leading: Leading, established: () => void) {
-    const { known } = parts;
+    const { local } = parts;
     this.#parts = parts;
     this.#leading = leading;
-    this.#known = known;
+    this.#local = local;
     this.#established = established;
-    this.#config = known.quorums.lastSeen?.config ?? known.quorums.committed.config;
-    this.#initialLast = known.history.last;
+    this.#config = local.quorums.lastSeen?.config ?? local.quorums.committed.config;
+    this.#initialLast = local.history.last;
   }
 
   /** The leader's broadcast phase (proposals, ACKs and commits); undefined during discovery. */
@@ -59,9 +59,9 @@ export class Synchronizer {
 
   /** Starts synchronization, after a quorum has accepted the epoch. */
   begin(epoch: Epoch): void {
-    invariant(epoch === this.#known.epochs.current, 'currentEpoch is durable before synchronization', { epoch });
+    invariant(epoch === this.#local.epochs.current, 'currentEpoch is durable before synchronization', { epoch });
     const { app } = this.#parts;
-    const { history } = this.#known;
+    const { history } = this.#local;
     this.#leading.restartClock();
     this.#config = this.#firstVersion(epoch);
     this.#broadcast = new Broadcast(this.#parts, epoch, this.#leading.learners);
@@ -74,16 +74,16 @@ export class Synchronizer {
 
   /** Assigns the initial configuration its version, which the first leader does if reconfig is enabled. */
   #firstVersion(epoch: Epoch): EnsembleConfig {
-    const { options } = this.#known;
+    const { options } = this.#local;
     if (!options.reconfigEnabled || this.#config.version !== 0) return this.#config;
     const config = { ...this.#config, version: epochStart(epoch) };
-    this.#parts.term.configuration.propose(config);
+    this.#parts.node.configuration.propose(config);
     return config;
   }
 
   /** The zxid to synchronize learners to: the last commit or, until established, the end of the initial history. */
   get #committed(): Zxid {
-    return this.isEstablished ? this.#known.history.committed : this.#initialLast;
+    return this.isEstablished ? this.#local.history.committed : this.#initialLast;
   }
 
   synchronize(learner: LearnerProgress): void {
@@ -91,13 +91,13 @@ export class Synchronizer {
     const { app } = this.#parts;
     if (this.dropIfIncompatible(learner)) return;
     this.#updateRoster();
-    const { history, options } = this.#known;
+    const { history, options } = this.#local;
     const plan = options.forceSnapshotSync
       ? ({ kind: 'SNAP' } as const)
       : planSync(history, learner.lastZxid, this.#committed);
     const { out } = learner;
     learner.sync = plan.kind;
-    this.#known.stats.synchronizing(plan.kind, this.#leading.learners.values());
+    this.#local.stats.synchronizing(plan.kind, this.#leading.learners.values());
     learner.state = 'sending';
     if (plan.kind !== 'SNAP') this.#sendLastCommonTxn(learner, plan.kind === 'DIFF' ? plan.after : plan.to);
     switch (plan.kind) {
@@ -116,7 +116,7 @@ export class Synchronizer {
         writePacket(out, packetTypes.snap, app.applied);
         break;
     }
-    logLearner(this.#known, learner.sid, 'synchronised', 'info', 'synchronizing a learner', {
+    logLearner(this.#local, learner.sid, 'synchronised', 'info', 'synchronizing a learner', {
       sid: learner.sid,
       kind: plan.kind,
       from: formatZxid(learner.lastZxid),
@@ -135,8 +135,8 @@ export class Synchronizer {
     return true;
   }
 
-  #isIncompatible({ make }: LearnerProgress): boolean {
-    return make === 'apache' && this.#parts.app.hasAccessRules;
+  #isIncompatible({ software }: LearnerProgress): boolean {
+    return software === 'apache' && this.#parts.app.hasAccessRules;
   }
 
   #updateRoster(): void {
@@ -146,20 +146,20 @@ export class Synchronizer {
       if (other.isForwarded) this.#broadcast!.sendTo(other, () => this.#sendRoster(other));
   }
 
-  #sendRoster({ make, out }: LearnerProgress): void {
-    if (make === 'corral') writePacket(out, packetTypes.roster, zxidNone, encodeText(this.#parts.roster.text));
+  #sendRoster({ software, out }: LearnerProgress): void {
+    if (software === 'corral') writePacket(out, packetTypes.roster, zxidNone, encodeText(this.#parts.roster.text));
   }
 
   /** Sends the active configuration before a SNAP: a new leader's snapshot may hold only an uncommitted one. */
-  #sendActiveConfig({ make, out }: LearnerProgress): void {
-    const { committed, lastSeen } = this.#known.quorums;
-    if (make !== 'corral' || this.isEstablished || lastSeen === undefined || committed.version === 0) return;
+  #sendActiveConfig({ software, out }: LearnerProgress): void {
+    const { committed, lastSeen } = this.#local.quorums;
+    if (software !== 'corral' || this.isEstablished || lastSeen === undefined || committed.version === 0) return;
     writePacket(out, packetTypes.inForce, zxidNone, encodeText(committed.text));
   }
 
   /** Sends the header of the last common transaction, for a Corral learner to verify. */
   #sendLastCommonTxn({ historyId, out }: LearnerProgress, end: Zxid): void {
-    const { history } = this.#known;
+    const { history } = this.#local;
     const entry = history.at(history.indexAfter(end) - 1);
     if (historyId === undefined || entry === undefined) return;
     writePacket(out, packetTypes.shared, entry.zxid, beginningOf(entry));
@@ -167,12 +167,12 @@ export class Synchronizer {
 
   /** Sends history to a learner until its send backlog is full. Once all is sent, the learner joins the broadcast. */
   feed(learner: LearnerProgress): void {
-    const { history } = this.#known;
+    const { history } = this.#local;
     const { durable } = this.#parts.disk;
     while (learner.state === 'sending') {
       learner.flush(durable);
       if (learner.link.backlog > (learner.snapshot === undefined ? syncBacklogMax : snapshotBacklogMax)) return;
-      learner.deadline = this.#known.now + this.#known.options.initLimitMs;
+      learner.deadline = this.#local.now + this.#local.options.initLimitMs;
       if (learner.snapshot !== undefined) {
         const chunk = learner.snapshot.next();
         if (chunk === null) learner.snapshot = undefined;
@@ -198,7 +198,7 @@ export class Synchronizer {
     this.#sendHistoryId(learner, historyIdStatus.accept);
     const frame = beginPacket(out, packetTypes.newLeader, this.#broadcast!.epochStart);
     // An established leader sends the committed configuration. A pending one follows as an ordinary proposal.
-    writeNewLeader(out, this.isEstablished ? this.#known.quorums.committed.text : formatEnsembleConfig(this.#config));
+    writeNewLeader(out, this.isEstablished ? this.#local.quorums.committed.text : formatEnsembleConfig(this.#config));
     endPacket(out, frame);
     learner.cursor = this.#committed;
     this.#broadcast!.joins(learner);
@@ -216,14 +216,14 @@ export class Synchronizer {
     if (learner.hasHistory) return; // the ACK of UPTODATE
     learner.hasHistory = true;
     learner.acked = learner.traced = Math.max(learner.acked, learner.cursor, broadcast.epochStart) as Zxid;
-    learner.deadline = this.#known.now + this.#known.options.syncLimitMs;
+    learner.deadline = this.#local.now + this.#local.options.syncLimitMs;
     if (this.isEstablished) this.#sendUpToDate(learner);
     else this.#checkEstablished();
   }
 
   #checkEstablished(): void {
     if (this.isEstablished || this.#broadcast === undefined) return;
-    const { options, quorums } = this.#known;
+    const { options, quorums } = this.#local;
     const has = (sid: number): boolean =>
       sid === options.sid || isSyncedFollower(this.#leading.learners, sid) || this.#hasGivenUpItsVote(sid);
     if (quorums.isQuorum(has)) this.#establish();
@@ -234,7 +234,7 @@ export class Synchronizer {
    * counts toward the old configuration's quorum for establishing this leader, which would otherwise wait forever.
    */
   #hasGivenUpItsVote(sid: number): boolean {
-    const { newest } = this.#known.quorums;
+    const { newest } = this.#local.quorums;
     if (newest.isVoter(sid)) return false;
     return [...this.#leading.learners.values()].some(
       (learner) => learner.sid === sid && learner.hasHistory && learner.configVersion === newest.version,
@@ -244,20 +244,20 @@ export class Synchronizer {
   /** Commits the initial history and starts the broadcast, after a quorum has acknowledged NEWLEADER. */
   #establish(): void {
     const { app } = this.#parts;
-    const { history, options } = this.#known;
+    const { history, options } = this.#local;
     const broadcast = this.#broadcast!;
     invariant(history.last === this.#initialLast, 'a leader proposes nothing before it is established');
     this.isEstablished = true;
-    this.#known.isUnknown = false;
+    this.#local.isUnknown = false;
     history.commit(this.#initialLast);
-    if (options.reconfigEnabled) this.#parts.term.activate(this.#config);
+    if (options.reconfigEnabled) this.#parts.node.activate(this.#config);
     this.#established();
-    this.#parts.term.established('leading', epochOf(broadcast.epochStart));
+    this.#parts.node.established('leading', epochOf(broadcast.epochStart));
     app.lead(broadcast);
     for (const learner of this.#leading.learners.values()) if (learner.hasHistory) this.#sendUpToDate(learner);
     // Step down if the new configuration removed this server as a voter. The learners have it, and can elect a leader.
-    if (!this.#known.quorums.isVoter(options.sid))
-      this.#parts.term.leave('this server is not a voter in the new configuration');
+    if (!this.#local.quorums.isVoter(options.sid))
+      this.#parts.node.leave('this server is not a voter in the new configuration');
   }
 
   /** Sends the history id, if the learner supports it. */
@@ -269,7 +269,7 @@ export class Synchronizer {
 
   /** Commits the history id once a quorum of servers that store it has acknowledged NEWLEADER. */
   #commitHistoryId(): void {
-    const { quorums, options } = this.#known;
+    const { quorums, options } = this.#local;
     const keeping = new Set([options.sid]);
     for (const { sid, hasHistory, historyId, isObserver } of this.#leading.learners.values())
       if (hasHistory && historyId !== undefined && !isObserver) keeping.add(sid);

@@ -32,7 +32,7 @@ const endings = (node: ClusterNode): string[] =>
 const isUndisturbed = ({ cluster, leader }: World): void => {
   for (const node of cluster.nodes.values()) expect(endings(node)).toEqual([]);
   expect(cluster.leader).toBe(leader);
-  expect(leader.zab.known.epochs.accepted).toBe(1);
+  expect(leader.zab.local.epochs.accepted).toBe(1);
 };
 
 describe('an established leader', () => {
@@ -89,10 +89,10 @@ describe('an established leader', () => {
     voter.files.writeDurably('/data/acceptedEpoch', new TextEncoder().encode('7'));
     voter.start();
     cluster.pass(2 * initLimitMs);
-    expect([cluster.leader, leader.zab.known.epochs.accepted]).toEqual([leader, 1]);
+    expect([cluster.leader, leader.zab.local.epochs.accepted]).toEqual([leader, 1]);
     cluster.pass(4 * initLimitMs);
     expect(cluster.leader).toBe(leader);
-    expect([...cluster.nodes.values()].map(({ zab }) => [zab.isServing, zab.known.epochs.accepted])).toEqual([[true, 8], [true, 8], [true, 8]]); // prettier-ignore
+    expect([...cluster.nodes.values()].map(({ zab }) => [zab.isServing, zab.local.epochs.accepted])).toEqual([[true, 8], [true, 8], [true, 8]]); // prettier-ignore
   });
 
   test('starts no new epoch for a voter that sends nothing on the election port', () => {
@@ -103,7 +103,7 @@ describe('an established leader', () => {
       new FakePeer(leader, 'election').greet(followers[0].sid);
       cluster.pass(tickMs);
     }
-    expect([cluster.leader, leader.zab.known.epochs.accepted]).toEqual([leader, 1]);
+    expect([cluster.leader, leader.zab.local.epochs.accepted]).toEqual([leader, 1]);
   });
 });
 
@@ -242,7 +242,7 @@ describe('epochs', () => {
       const { leader } = cluster;
       leader?.stop();
       for (let i = 0; i < 100 && (cluster.leader === undefined || i < 5); i++) {
-        const accepted = Math.max(...[...cluster.nodes.values()].map(({ zab }) => zab.known.epochs.accepted));
+        const accepted = Math.max(...[...cluster.nodes.values()].map(({ zab }) => zab.local.epochs.accepted));
         for (const node of cluster.nodes.values()) {
           if (!node.isUp || node.zab.isServing) continue;
           for (const sid of [1, 2, 3]) new FakePeer(node, 'quorum').claim(sid, accepted + 60_000);
@@ -253,7 +253,7 @@ describe('epochs', () => {
       leader?.start();
       cluster.pass(10 * tickMs);
     }
-    for (const { zab } of cluster.nodes.values()) expect(zab.known.epochs.accepted).toBeLessThan(1000);
+    for (const { zab } of cluster.nodes.values()) expect(zab.local.epochs.accepted).toBeLessThan(1000);
   });
 
   test('grow slowly under forged claims for every voter, however many elections fail', () => {
@@ -278,7 +278,7 @@ describe('epochs', () => {
     cluster.start(1, 2);
     for (let i = 0; i < 600 && cluster.leader === undefined; i++) cluster.pass(tickMs);
     expect(cluster.leader).toBeDefined();
-    expect(cluster.node(1).zab.known.epochs.accepted).toBeLessThan(5000 + 3000);
+    expect(cluster.node(1).zab.local.epochs.accepted).toBeLessThan(5000 + 3000);
   });
 });
 

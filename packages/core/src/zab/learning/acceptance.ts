@@ -13,7 +13,7 @@ import { UnreadableTxn } from './learner-safety.ts';
 
 export class Acceptance {
   readonly #parts: RoleParts;
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #link: LeaderChannel;
   /** Highest zxid that the leader has committed. Provisional until UPTODATE, and may be ahead of `#durable`. */
   #committed: Zxid;
@@ -24,9 +24,9 @@ export class Acceptance {
 
   constructor(parts: RoleParts, link: LeaderChannel) {
     this.#parts = parts;
-    this.#known = parts.known;
+    this.#local = parts.local;
     this.#link = link;
-    const { history } = parts.known;
+    const { history } = parts.local;
     this.#committed = history.committed;
     this.#durable = this.#acked = history.last;
   }
@@ -46,21 +46,21 @@ export class Acceptance {
 
   /** Resets the tracked log positions to `zxid`, the end of the history after a TRUNC or SNAP. */
   restart(zxid: Zxid): void {
-    const { last } = this.#known.history;
+    const { last } = this.#local.history;
     invariant(zxid === last, 'the history ends at the zxid of the TRUNC or SNAP', { zxid, last });
     this.#committed = this.#durable = this.#acked = zxid;
   }
 
   /** Advances the commit point to `zxid`, or as far as the local history reaches. */
   share(zxid: Zxid): void {
-    const committed = this.#known.history.floor(zxid);
+    const committed = this.#local.history.floor(zxid);
     if (committed > this.#committed) this.#committed = committed;
   }
 
   /** Appends a proposal to the log. Throws UnreadableTxn if it is out of sequence or cannot be decoded. */
   propose(zxid: Zxid, data: Uint8Array): void {
-    const { app, disk, term } = this.#parts;
-    const { history } = this.#known;
+    const { app, disk, node } = this.#parts;
+    const { history } = this.#local;
     const { last } = history;
     if (!follows(zxid, last))
       throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow the last zxid ${formatZxid(last)}`);
@@ -68,36 +68,36 @@ export class Acceptance {
     const before = config && newestConfigIn(history, app);
     // A proposed reconfig implies that the configuration before it is committed. Activate that one only if the local
     // history has it, and not if it is only known from election notifications.
-    if (before !== undefined && before.version <= last) term.configuration.precedes(before);
+    if (before !== undefined && before.version <= last) node.configuration.precedes(before);
     disk.log(zxid, data);
-    if (config !== undefined) term.configuration.propose(config);
+    if (config !== undefined) node.configuration.propose(config);
   }
 
   /** Records the leader's COMMIT of `zxid`. Throws ProtocolError if `zxid` was not proposed. */
   commit(zxid: Zxid): void {
-    if (zxid > this.#known.history.last)
+    if (zxid > this.#local.history.last)
       throw new ProtocolError(`received a commit of ${formatZxid(zxid)}, which was not proposed`);
-    this.#known.stats.commitsReceived++;
+    this.#local.stats.commitsReceived++;
     this.share(zxid);
   }
 
   /** Called when the local log is durable up to `zxid`. */
   written(zxid: Zxid): void {
-    const { last } = this.#known.history;
+    const { last } = this.#local.history;
     invariant(zxid <= last, 'only logged zxids become durable', { zxid, last });
     if (zxid > this.#durable) this.#durable = zxid;
   }
 
   /** At UPTODATE: skips the ACKs of transactions that are already committed. */
   begin(): void {
-    const { last } = this.#known.history;
+    const { last } = this.#local.history;
     this.#acked = this.#committed > last ? last : this.#committed;
   }
 
   /** Sends an ACK for each newly durable proposal. Observers send none. */
   acknowledge(kind: 'following' | 'observing'): void {
     if (kind === 'observing') return void (this.#acked = this.#durable);
-    const { history, options } = this.#known;
+    const { history, options } = this.#local;
     const before = this.#acked;
     for (let i = history.indexAfter(before); i < history.length; i++) {
       const { zxid } = history.at(i)!;
@@ -106,6 +106,6 @@ export class Acceptance {
       this.#acked = zxid;
     }
     invariant(this.#acked <= history.last, 'a follower acknowledges only what it has logged');
-    this.#known.traced('accepted', options.sid, before, this.#acked);
+    this.#local.traced('accepted', options.sid, before, this.#acked);
   }
 }

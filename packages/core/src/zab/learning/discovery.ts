@@ -34,7 +34,7 @@ export class Discovery {
 
   /** Sends FOLLOWERINFO or OBSERVERINFO, with the server id and accepted epoch. */
   introduce(kind: 'following' | 'observing'): void {
-    const { options, epochs, quorums } = this.#parts.known;
+    const { options, epochs, quorums } = this.#parts.local;
     this.#link.introduce(kind, epochStart(epochs.accepted), {
       sid: options.sid,
       protocolVersion: learnerProtocolVersion,
@@ -47,10 +47,10 @@ export class Discovery {
     if (readLeaderInfo(packet.data) < learnerProtocolVersion)
       throw new ProtocolError(`the protocol version of the leader is too old (minimum: ${learnerProtocolVersion})`);
     this.#link.acceptsKeeperWrites = readKeeperMark(packet.data);
-    const { known, disk } = this.#parts;
-    const { epochs } = known;
+    const { local, disk } = this.#parts;
+    const { epochs } = local;
     const epoch = epochOf(packet.zxid);
-    checkAnnounced(known, epoch);
+    checkAnnounced(local, epoch);
     this.epoch = epoch;
     if (epoch === epochs.accepted) return this.#promise(undefined, promised);
     const current = epochs.current as Epoch;
@@ -64,9 +64,9 @@ export class Discovery {
 
   /** Sends ACKEPOCH. `current` is undefined if the epoch was accepted before, so that it is not counted twice. */
   #promise(current: Epoch | undefined, promised: () => void): void {
-    const { known, identity } = this.#parts;
-    invariant(known.epochs.accepted === this.epoch, 'acceptedEpoch is durable before ACKEPOCH', known.epochs);
-    const { isUnknown, replacement, history } = known;
+    const { local, identity } = this.#parts;
+    invariant(local.epochs.accepted === this.epoch, 'acceptedEpoch is durable before ACKEPOCH', local.epochs);
+    const { isUnknown, replacement, history } = local;
     const wantsState = replacement.cause !== undefined || replacement.uncut?.epoch === this.epoch;
     // Defer a snapshot request: an ACKEPOCH that makes one does not count toward the quorum that the leader needs.
     this.hasDeferredSnapshot = wantsState && !isUnknown && current !== undefined;

@@ -2,7 +2,7 @@
 // timeout is shorter than initLimit, so that a leader cut off by a one-way partition is abandoned quickly.
 
 import type { MemberState } from '../member-state.ts';
-import type { Term } from '../zab.ts';
+import type { RoleOwner } from '../zab.ts';
 
 const triesMax = 5;
 const againMs = 100;
@@ -10,20 +10,20 @@ const againMs = 100;
 const answerMinMs = 1500;
 
 export class LeaderDial {
-  readonly #known: MemberState;
-  readonly #term: Term;
+  readonly #local: MemberState;
+  readonly #node: RoleOwner;
   readonly #leader: number;
   #dial = -1;
   #tries = 0;
   #againAt = Infinity;
   #giveUpAt: number;
 
-  constructor(known: MemberState, term: Term, leader: number) {
-    this.#known = known;
-    this.#term = term;
+  constructor(local: MemberState, node: RoleOwner, leader: number) {
+    this.#local = local;
+    this.#node = node;
     this.#leader = leader;
-    const { initLimitMs, tickMs } = known.options;
-    this.#giveUpAt = known.now + Math.min(initLimitMs, Math.max(answerMinMs, 2 * tickMs));
+    const { initLimitMs, tickMs } = local.options;
+    this.#giveUpAt = local.now + Math.min(initLimitMs, Math.max(answerMinMs, 2 * tickMs));
   }
 
   get deadline(): number {
@@ -31,11 +31,11 @@ export class LeaderDial {
   }
 
   start(): void {
-    const member = this.#known.quorums.member(this.#leader);
-    if (member === undefined) return this.#term.leave(`server ${this.#leader} is not in the configuration`);
+    const member = this.#local.quorums.member(this.#leader);
+    if (member === undefined) return this.#node.leave(`server ${this.#leader} is not in the configuration`);
     this.#againAt = Infinity;
     const addresses = member.addresses.map(({ host, quorumPort }) => ({ host, port: quorumPort }));
-    this.#dial = this.#term.dial(addresses);
+    this.#dial = this.#node.dial(addresses);
   }
 
   /** Returns whether a new connection is the result of this dial, and if so stops the timeout. */
@@ -48,16 +48,16 @@ export class LeaderDial {
   failed(dial: number, reason: string): void {
     if (dial !== this.#dial) return;
     if (++this.#tries >= triesMax) return this.#giveUp(reason);
-    this.#againAt = this.#known.now + againMs;
+    this.#againAt = this.#local.now + againMs;
   }
 
   tick(): void {
-    const { now } = this.#known;
+    const { now } = this.#local;
     if (now >= this.#giveUpAt) this.#giveUp('connect timed out');
     else if (now >= this.#againAt) this.start();
   }
 
   #giveUp(reason: string): void {
-    this.#term.leave(`the leader (server ${this.#leader}) cannot be reached: ${reason}`);
+    this.#node.leave(`the leader (server ${this.#leader}) cannot be reached: ${reason}`);
   }
 }

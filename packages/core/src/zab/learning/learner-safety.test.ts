@@ -34,7 +34,7 @@ describe('an announced epoch', () => {
 test('a leader that lacks committed transactions is rejected, and the server keeps running', () => {
   const reported: string[] = [];
   const repeated = { write: (_: number, kind: string) => void reported.push(kind) };
-  const parts = { known: { history: { committed: 7, committedTxn: 7 }, repeated, now: 0 } } as unknown as RoleParts;
+  const parts = { local: { history: { committed: 7, committedTxn: 7 }, repeated, now: 0 } } as unknown as RoleParts;
   checkKeepsCommitted(parts, 3, 7 as Zxid);
   expect(reported).toEqual([]);
   expect(() => checkKeepsCommitted(parts, 3, 6 as Zxid)).toThrow(ProtocolError);

@@ -7,7 +7,7 @@ import type { Epoch, Zxid } from '@corral/protocol';
 import { isEpochStart } from '../history.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
-import type { Term } from '../zab.ts';
+import type { RoleOwner } from '../zab.ts';
 
 /** Upper bound on how far one legitimate discovery raises the epoch. */
 const epochStepMax = 2048;
@@ -37,19 +37,19 @@ export function checkAnnounced({ epochs: { accepted, current } }: MemberState, e
  *
  * @throws ProtocolError
  */
-export function checkKeepsCommitted({ known, app }: Pick<RoleParts, 'known' | 'app'>, leader: number, end: Zxid): void {
-  const { committed, committedTxn } = known.history;
+export function checkKeepsCommitted({ local, app }: Pick<RoleParts, 'local' | 'app'>, leader: number, end: Zxid): void {
+  const { committed, committedTxn } = local.history;
   if (end >= committed) return;
   // After loading a snapshot with zxid epoch:0, only the zxids of its nodes show this server's last transaction.
   if (end >= committedTxn && !app.hasChangesBetween(end, committed)) return;
-  const facts = { leader, end: formatZxid(end), decided: formatZxid(committed) };
+  const fields = { leader, end: formatZxid(end), decided: formatZxid(committed) };
   const what = 'the leader lacks committed transactions: this server keeps them and does not follow';
-  known.repeated.write(
-    known.now,
+  local.repeated.write(
+    local.now,
     what,
     'error',
     `${what}. To discard them and follow that leader, restart this server`,
-    facts,
+    fields,
   );
   throw new ProtocolError('TRUNC or SNAP would discard committed transactions');
 }
@@ -71,15 +71,15 @@ export class UnreadableTxn extends Error {
  * also skip or reuse zxids after requests that they cannot decode. So the learner disconnects, backs off, and requests
  * a snapshot.
  */
-export function leaveAfter(error: unknown, known: MemberState, term: Term, leader: number): void {
+export function leaveAfter(error: unknown, local: MemberState, node: RoleOwner, leader: number): void {
   if (error instanceof UnreadableTxn) {
-    const backoffMs = known.replacement.ask(known.now);
+    const backoffMs = local.replacement.ask(local.now);
     const what = `the leader (server ${leader}) sent an unusable proposal: ${error.message}`;
-    known.note('error', what, { waitMs: backoffMs });
-    return term.leaveFor(backoffMs, `a snapshot is needed to skip an unusable proposal from leader ${leader}`);
+    local.note('error', what, { waitMs: backoffMs });
+    return node.leaveFor(backoffMs, `a snapshot is needed to skip an unusable proposal from leader ${leader}`);
   }
   if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;
-  term.leave(`rejected the leader (server ${leader}): ${error.message}`);
+  node.leave(`rejected the leader (server ${leader}): ${error.message}`);
 }
 
 /**

@@ -18,7 +18,7 @@ const mismatchesMax = 3;
 const mismatchTimeoutMs = 1000;
 
 export class LearnerState {
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #app: Application;
   readonly #divergence: Divergence;
   readonly #leader: number;
@@ -26,8 +26,8 @@ export class LearnerState {
   readonly #syncs: Zxid[] = [];
   #mismatch: { readonly zxid: Zxid; readonly until: number; differing: number } | undefined;
 
-  constructor({ known, app, divergence }: RoleParts, leader: number) {
-    this.#known = known;
+  constructor({ local, app, divergence }: RoleParts, leader: number) {
+    this.#local = local;
     this.#app = app;
     this.#divergence = divergence;
     this.#leader = leader;
@@ -35,10 +35,10 @@ export class LearnerState {
 
   /** Applies transactions up to `to`. If the tree turns out to have diverged, stops and returns that zxid. */
   apply(to: Zxid): Zxid | undefined {
-    const { history } = this.#known;
+    const { history } = this.#local;
     const app = this.#app;
     if (to <= history.committed && app.applied >= to) return undefined;
-    this.#known.traced('decided', this.#leader, history.committed, to);
+    this.#local.traced('decided', this.#leader, history.committed, to);
     for (let i = history.indexAfter(app.applied); i < history.length; i++) {
       const entry = history.at(i)!;
       if (entry.zxid > to) break;
@@ -55,7 +55,7 @@ export class LearnerState {
 
   /** Tracks digest mismatches. True once the tree counts as diverged and must not be served. */
   #isWrong(zxid: Zxid, agrees: boolean | undefined): boolean {
-    const { now } = this.#known;
+    const { now } = this.#local;
     const divergence = this.#divergence;
     if (agrees === undefined) return false;
     if (agrees) {
@@ -73,13 +73,13 @@ export class LearnerState {
 
   #clearMismatch(): void {
     if (this.#mismatch === undefined) return;
-    const facts = { leader: this.#leader, zxid: formatZxid(this.#mismatch.zxid) };
+    const fields = { leader: this.#leader, zxid: formatZxid(this.#mismatch.zxid) };
     this.#mismatch = undefined;
     this.#app.trust();
-    this.#known.note(
+    this.#local.note(
       'warn',
       'the leader sent a wrong digest, but a later one matches: the data has not diverged',
-      facts,
+      fields,
     );
   }
 
@@ -90,7 +90,7 @@ export class LearnerState {
 
   /** The zxid of a mismatch that no later digest has resolved in time, if the tree now counts as diverged. */
   overdue(): Zxid | undefined {
-    if (this.#mismatch === undefined || this.#known.now < this.#mismatch.until) return undefined;
+    if (this.#mismatch === undefined || this.#local.now < this.#mismatch.until) return undefined;
     const { zxid } = this.#mismatch;
     return this.#divergence.found(this.#leader, zxid) ? zxid : undefined;
   }
@@ -100,7 +100,7 @@ export class LearnerState {
     this.#syncs.push(committed);
   }
 
-  answerSyncs(applied = this.#known.history.committed): void {
+  answerSyncs(applied = this.#local.history.committed): void {
     while (this.#syncs.length > 0 && this.#syncs[0] <= applied) {
       this.#syncs.shift();
       this.#app.pipeline.learner.synced();

@@ -38,7 +38,7 @@ const continuations: ReadonlySet<number> = new Set([packetTypes.shared, packetTy
 export class Learner implements Role {
   readonly kind: 'following' | 'observing';
   readonly leader: number;
-  readonly #known: MemberState;
+  readonly #local: MemberState;
   readonly #parts: RoleParts;
   readonly #link = new LeaderChannel();
   readonly sendLabels = (data: Uint8Array): void => this.#link.labels(data);
@@ -63,19 +63,19 @@ export class Learner implements Role {
   readonly #since: number;
 
   constructor(parts: RoleParts, leader: number, kind: 'following' | 'observing') {
-    const { known } = parts;
-    this.#known = known;
+    const { local } = parts;
+    this.#local = local;
     this.#parts = parts;
     this.leader = leader;
     this.kind = kind;
     this.#state = new LearnerState(parts, leader);
     this.#succession = new Succession(parts, leader, kind);
-    this.#dial = new LeaderDial(known, parts.term, leader);
+    this.#dial = new LeaderDial(local, parts.node, leader);
     this.#discovery = new Discovery(parts, this.#link, this.#intake);
     this.#acceptance = new Acceptance(parts, this.#link);
     this.sync = new Synchronization(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
-    this.#since = known.now;
-    this.#deadline = known.now + known.options.initLimitMs;
+    this.#since = local.now;
+    this.#deadline = local.now + local.options.initLimitMs;
   }
 
   start(): void {
@@ -105,7 +105,7 @@ export class Learner implements Role {
     this.#link.lost();
     // In a handover the leader may disconnect before the last transaction is durable here.
     if (this.#succession.isNamed) return;
-    this.#parts.term.leave(whyClosed(this.#known, this.leader, this.phase));
+    this.#parts.node.leave(whyClosed(this.#local, this.leader, this.phase));
   }
 
   drained(): void {
@@ -118,24 +118,24 @@ export class Learner implements Role {
 
   /** Invalid input from the leader ends the role, but never halts the server. */
   #take(bytes: Uint8Array, start: number, end: number): void {
-    const { now, options, history } = this.#known;
+    const { now, options, history } = this.#local;
     const { last } = history;
     if (this.#intake.isStreaming) this.#deadline = now + options.initLimitMs;
     try {
       this.#intake.take(bytes, start, end);
       if (!this.#link.isOpen) return;
-      if (this.isServing) this.#known.traced('proposed', this.leader, last, history.last);
+      if (this.isServing) this.#local.traced('proposed', this.leader, last, history.last);
       if (!this.#intake.isBusy) this.#apply();
     } catch (error) {
-      leaveAfter(error, this.#known, this.#parts.term, this.leader);
+      leaveAfter(error, this.#local, this.#parts.node, this.leader);
     }
   }
 
   #handle(packet: QuorumPacket): void {
-    const { syncLimitMs, initLimitMs } = this.#known.options;
-    if (!this.isEnding) this.#deadline = this.#known.now + (this.isServing ? syncLimitMs : initLimitMs);
+    const { syncLimitMs, initLimitMs } = this.#local.options;
+    if (!this.isEnding) this.#deadline = this.#local.now + (this.isServing ? syncLimitMs : initLimitMs);
     if (this.#discovery.hasDeferredSnapshot && continuations.has(packet.type))
-      return this.#parts.term.leave(`reconnecting to leader ${this.leader} to request a snapshot`, this.leader);
+      return this.#parts.node.leave(`reconnecting to leader ${this.leader} to request a snapshot`, this.leader);
     Learner.#handlers.get(packet.type)?.(this, packet);
   }
 
@@ -157,7 +157,7 @@ export class Learner implements Role {
       packetTypes.moved,
       (learner, { data }) => learner.#parts.app.pipeline.learner.moved(readRevalidateReply(data).session),
     ],
-    [packetTypes.labels, (learner, packet) => receiveLabels(learner.#known, learner.leader, packet)],
+    [packetTypes.labels, (learner, packet) => receiveLabels(learner.#local, learner.leader, packet)],
     [packetTypes.sync, (learner) => learner.#synced()],
     [packetTypes.historyId, (learner, packet) => learner.sync.receiveHistoryId(packet, learner.isServing)],
     [packetTypes.roster, (learner, packet) => learner.sync.receiveRoster(packet)],
@@ -191,7 +191,7 @@ export class Learner implements Role {
     if (this.sync.kind === 'none' || data === null)
       throw new ProtocolError(`proposal ${formatZxid(zxid)} is empty or precedes synchronization`);
     // After a SNAP, the leader may repeat transactions that the snapshot contains.
-    if (zxid > this.#known.history.last || this.phase === 'serving') this.#acceptance.propose(zxid, data);
+    if (zxid > this.#local.history.last || this.phase === 'serving') this.#acceptance.propose(zxid, data);
   }
 
   #inform(zxid: Zxid, data: Uint8Array | null): void {
@@ -214,21 +214,21 @@ export class Learner implements Role {
   /** UPTODATE means that the leader is established, so the commits received during synchronization are final. */
   #upToDate(): void {
     this.#expect('established', 'upToDate');
-    const { options, now, stats } = this.#known;
-    const { term, app } = this.#parts;
+    const { options, now, stats } = this.#local;
+    const { node, app } = this.#parts;
     const { epoch } = this.#discovery;
     this.phase = 'serving';
     this.#hasServed = true;
     this.#deadline = now + options.syncLimitMs;
     const { config } = this.sync;
     if (config !== undefined && !isOnlyProposed(config.version, epoch, this.#acceptance.committed))
-      term.activate(config);
+      node.activate(config);
     this.#link.acknowledge(epochStart(epoch));
     this.#acceptance.begin();
     this.#apply();
     if (!this.isServing) return;
     stats.synchronized(this.kind, now - this.#since);
-    term.established(this.kind, epoch);
+    node.established(this.kind, epoch);
     app.follow(this.#link, this.leader, epoch);
     this.#acceptance.acknowledge(this.kind);
     this.#succession.checkRole(this.#acceptance.durable);
@@ -252,7 +252,7 @@ export class Learner implements Role {
     if (differing === undefined) return;
     this.phase = 'over';
     this.#link.differs(differing);
-    this.#parts.term.leave(`digest mismatch with the leader (server ${this.leader})`);
+    this.#parts.node.leave(`digest mismatch with the leader (server ${this.leader})`);
   }
 
   #ping(zxid: Zxid): void {
@@ -303,7 +303,7 @@ export class Learner implements Role {
     }
     this.#apply();
     this.#parts.app.handedOver(over, this.#discovery.epoch);
-    this.#succession.name(this.#known.history.last, over.successor);
+    this.#succession.name(this.#local.history.last, over.successor);
     this.#succession.leaveWhenDone(this.#acceptance.durable);
   }
 
@@ -316,9 +316,9 @@ export class Learner implements Role {
   }
 
   tick(): void {
-    const { now } = this.#known;
+    const { now } = this.#local;
     if (now >= this.#deadline && !this.#intake.isBusy)
-      return this.#parts.term.leave(whyTimedOut(this.#known, this.leader, this.phase));
+      return this.#parts.node.leave(whyTimedOut(this.#local, this.leader, this.phase));
     this.#dial.tick();
     this.#leaveIfWrong(this.#state.overdue());
   }
@@ -330,7 +330,7 @@ export class Learner implements Role {
   end(): void {
     this.flush();
     const wasReached = this.phase !== 'connecting' && !this.sync.isLeaderRejected;
-    if (!this.#hasServed) this.#parts.term.didNotLead(this.leader, wasReached, this.#known.now - this.#since);
+    if (!this.#hasServed) this.#parts.node.didNotLead(this.leader, wasReached, this.#local.now - this.#since);
     this.#link.close();
     this.#intake.end();
   }

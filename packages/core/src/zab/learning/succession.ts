@@ -28,8 +28,8 @@ export class Succession {
 
   /** The configuration in the transaction `zxid`; undefined when that is not in memory any more. Throws ProtocolError. */
   configIn(zxid: Zxid): EnsembleConfig | undefined {
-    const { known, app } = this.#parts;
-    const { history } = known;
+    const { local, app } = this.#parts;
+    const { history } = local;
     const entry = history.at(history.indexAfter(zxid) - 1);
     if (entry?.zxid !== zxid) return undefined;
     const config = app.configOf(entry);
@@ -39,11 +39,11 @@ export class Succession {
 
   /** Activates a configuration, and schedules the end of the role if the leader or this server's role changes. */
   reconfigure(zxid: Zxid, config: EnsembleConfig, designated: number): void {
-    const { known, term } = this.#parts;
-    const { sid } = known.options;
-    const roleBefore = known.quorums.member(sid)?.role;
-    term.activate(config);
-    const role = known.quorums.member(sid)?.role;
+    const { local, node } = this.#parts;
+    const { sid } = local.options;
+    const roleBefore = local.quorums.member(sid)?.role;
+    node.activate(config);
+    const role = local.quorums.member(sid)?.role;
     // `roleBefore` already shows a joining server's proposed role, so compare with the running role too.
     const isInRole = role === undefined || (role === 'observer') === (this.#kind === 'observing');
     if (designated !== this.#leader || role !== roleBefore || !isInRole) this.name(zxid, designated);
@@ -51,7 +51,7 @@ export class Succession {
 
   /** Restarts the role if it no longer matches the configuration. A voter that kept observing would send no ACKs. */
   checkRole(durable: Zxid): void {
-    const { quorums, options, history } = this.#parts.known;
+    const { quorums, options, history } = this.#parts.local;
     if (quorums.knows(options.sid) && quorums.isVoter(options.sid) === (this.#kind === 'observing'))
       this.name(history.last, this.#leader);
     this.leaveWhenDone(durable);
@@ -61,6 +61,6 @@ export class Succession {
   leaveWhenDone(durable: Zxid): void {
     if (this.#next === undefined || durable < this.#next.zxid) return;
     const { designated } = this.#next;
-    this.#parts.term.leave(`server ${designated} leads from now on`, designated, 'info');
+    this.#parts.node.leave(`server ${designated} leads from now on`, designated, 'info');
   }
 }

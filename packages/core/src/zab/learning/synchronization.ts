@@ -34,25 +34,25 @@ export class Synchronization {
   #begin(kind: 'DIFF' | 'TRUNC' | 'SNAP'): void {
     if (this.kind !== 'none') throw new ProtocolError(`received ${kind} after ${this.kind} in one synchronization`);
     this.kind = kind;
-    const { known } = this.#parts;
-    const facts = { leader: this.#leader, kind, epoch: known.epochs.accepted };
-    known.note('info', 'synchronizing with the leader', facts);
+    const { local } = this.#parts;
+    const fields = { leader: this.#leader, kind, epoch: local.epochs.accepted };
+    local.note('info', 'synchronizing with the leader', fields);
   }
 
   diff(): void {
     this.#begin('DIFF');
-    this.#intake.waitFor((done) => this.#parts.disk.secureBase(done));
+    this.#intake.waitFor((done) => this.#parts.disk.ensureSnapshot(done));
   }
 
   trunc(to: Zxid): void {
     this.#begin('TRUNC');
-    const { known, disk } = this.#parts;
+    const { local, disk } = this.#parts;
     checkKeepsCommitted(this.#parts, this.#leader, to);
     // Do not retry a failed TRUNC: it reloads the whole state from disk, which may take longer than the leader waits.
-    if (known.replacement.uncut?.at === to) return this.#truncFailed(to);
+    if (local.replacement.uncut?.at === to) return this.#truncFailed(to);
     this.#intake.waitFor((done) =>
       disk.truncate(to, () => {
-        if (known.history.last !== to) return this.#truncFailed(to);
+        if (local.history.last !== to) return this.#truncFailed(to);
         this.#reached(to);
         done();
       }),
@@ -64,22 +64,22 @@ export class Synchronization {
    * because the leader may need this server and cannot show a quorum without it.
    */
   #truncFailed(at: Zxid): void {
-    const { history, replacement, epochs } = this.#parts.known;
+    const { history, replacement, epochs } = this.#parts.local;
     if (history.last > at) replacement.uncut = { at, epoch: epochs.accepted };
     const reason = `TRUNC to ${formatZxid(at)} failed: the local history ends at ${formatZxid(history.last)}`;
-    this.#parts.term.leave(reason, this.#leader);
+    this.#parts.node.leave(reason, this.#leader);
   }
 
   snap(zxid: Zxid): void {
     this.#begin('SNAP');
-    const { disk, app, term } = this.#parts;
+    const { disk, app, node } = this.#parts;
     checkKeepsCommitted(this.#parts, this.#leader, zxid);
     const snapshot = app.receiveSnapshot();
     this.#intake.stream(snapshot, () => {
       // Record the snapshot's configuration now: this server may be elected even if NEWLEADER, which names it, never
       // comes.
       const { config } = snapshot;
-      if (config !== undefined && config.version <= zxid) term.configuration.propose(config);
+      if (config !== undefined && config.version <= zxid) node.configuration.propose(config);
       this.#intake.waitFor((done) =>
         disk.install(snapshot, zxid, () => {
           this.#reached(zxid);
@@ -94,7 +94,7 @@ export class Synchronization {
     const text = readNewLeader(data);
     if (text === undefined || this.kind !== 'none')
       throw new ProtocolError('the inForce packet (active configuration) is empty or out of order');
-    this.#parts.term.configuration.precedes(parseEnsembleConfig(text));
+    this.#parts.node.configuration.precedes(parseEnsembleConfig(text));
   }
 
   /** Handles a historyId packet, which proposes or commits the leader's id, or rejects this server's. */
@@ -127,7 +127,7 @@ export class Synchronization {
     if (!this.#hasRoster) this.#parts.roster.forgetMembers();
     const text = readNewLeader(data);
     this.config = text === undefined ? undefined : parseEnsembleConfig(text);
-    if (this.config !== undefined) this.#parts.term.configuration.adopt(this.config, epoch);
+    if (this.config !== undefined) this.#parts.node.configuration.adopt(this.config, epoch);
     const number = this.#historyId;
     this.#intake.waitFor((done) =>
       enterEpoch(this.#parts, epoch, number, () => {

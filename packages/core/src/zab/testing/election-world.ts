@@ -42,7 +42,7 @@ class Server implements Place {
   dials = 0;
   elections = 0;
   life = 0;
-  term = 0;
+  node = 0;
 
   get isUp(): boolean {
     return this.state !== 'down';
@@ -97,7 +97,7 @@ export class ElectionWorld implements Surroundings {
   kill(sid: number): void {
     const server = this.at(sid);
     server.state = 'down';
-    server.term++;
+    server.node++;
     server.life++;
     for (const end of [...server.ends.values()]) this.network.close(end);
     server.ends.clear();
@@ -237,7 +237,7 @@ export class ElectionWorld implements Surroundings {
   }
 
   #look(server: Server): void {
-    server.term++;
+    server.node++;
     const followers = [...server.followers];
     server.state = 'looking';
     server.leader = undefined;
@@ -252,22 +252,22 @@ export class ElectionWorld implements Surroundings {
 
   #decided(server: Server, { leader }: Vote): void {
     const { sid, quorums } = server;
-    server.term++;
+    server.node++;
     server.leader = leader;
     server.state = leader === sid ? 'leading' : quorums.isVoter(sid) ? 'following' : 'observing';
     server.election.settled(server.state, leader);
-    const { term } = server;
+    const { node } = server;
     this.after(initLimitMs, () => {
-      if (server.term !== term || server.isEstablished) return;
+      if (server.node !== node || server.isEstablished) return;
       if (leader !== sid) server.election.didNotLead(leader, true, initLimitMs, this.now);
       this.#look(server);
     });
     if (leader === sid) this.#establish(server);
-    else this.after(this.delay(), () => this.#join(server, term, 0));
+    else this.after(this.delay(), () => this.#join(server, node, 0));
   }
 
-  #join(server: Server, term: number, tries: number): void {
-    if (server.term !== term) return;
+  #join(server: Server, node: number, tries: number): void {
+    if (server.node !== node) return;
     const leader = this.servers.get(server.leader!);
     const isReachable = leader !== undefined && leader.state !== 'down' && !this.network.isCut(server.sid, leader.sid);
     if (isReachable && leader.state === 'leading') {
@@ -275,11 +275,11 @@ export class ElectionWorld implements Surroundings {
       this.#watch(server, leader);
       return this.#establish(leader);
     }
-    if (tries < 5) return this.after(20, () => this.#join(server, term, tries + 1));
+    if (tries < 5) return this.after(20, () => this.#join(server, node, tries + 1));
     server.election.didNotLead(server.leader!, isReachable, 0, this.now);
     server.election.left();
     this.after(1, () => {
-      if (server.term === term) this.#look(server);
+      if (server.node === node) this.#look(server);
     });
   }
 
@@ -293,9 +293,9 @@ export class ElectionWorld implements Surroundings {
     }
     for (const follower of followers) {
       if (follower.isEstablished) continue;
-      const { term } = follower;
+      const { node } = follower;
       this.after(this.delay(), () => {
-        if (follower.term !== term || !leader.isEstablished) return;
+        if (follower.node !== node || !leader.isEstablished) return;
         follower.disk.epoch = leader.disk.epoch;
         follower.disk.zxid = leader.disk.zxid;
         follower.isEstablished = true;
@@ -306,11 +306,11 @@ export class ElectionWorld implements Surroundings {
 
   /** Models the timeout by which a follower detects a lost leader without a closed connection. */
   #watch(follower: Server, leader: Server): void {
-    const { term } = follower;
-    const leaderTerm = leader.term;
+    const { node } = follower;
+    const leaderTerm = leader.node;
     this.after(50, () => {
-      if (follower.term !== term) return void (leader.term === leaderTerm && this.#roleLost(follower.sid, leader.sid));
-      if (leader.term === leaderTerm && !this.network.isCut(follower.sid, leader.sid)) this.#watch(follower, leader);
+      if (follower.node !== node) return void (leader.node === leaderTerm && this.#roleLost(follower.sid, leader.sid));
+      if (leader.node === leaderTerm && !this.network.isCut(follower.sid, leader.sid)) this.#watch(follower, leader);
       else this.#look(follower);
     });
   }
@@ -322,7 +322,7 @@ export class ElectionWorld implements Surroundings {
   #roleLost(gone: number, only?: number): void {
     for (const server of this.servers.values()) {
       if (server.sid === gone || (only !== undefined && server.sid !== only) || server.state === 'down') continue;
-      const { term } = server;
+      const { node } = server;
       const hasLostLeader = server.leader === gone && this.at(gone).followers.has(server.sid);
       const hasLostFollower = server.state === 'leading' && server.followers.delete(gone);
       const isOver =
@@ -331,7 +331,7 @@ export class ElectionWorld implements Surroundings {
       if (!isOver) continue;
       server.election.left();
       this.after(this.delay(), () => {
-        if (server.term === term) this.#look(server);
+        if (server.node === node) this.#look(server);
       });
       if (hasLostFollower) for (const sid of [...server.followers]) this.#roleLost(server.sid, sid);
     }
