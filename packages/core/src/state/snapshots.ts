@@ -1,4 +1,4 @@
-// Schedules snapshots by transaction count or log size: one at a time, with jitter between servers.
+// Schedules snapshots by transaction count, log size or request: one at a time, with jitter between servers.
 
 import type { Zxid } from '@corral/protocol';
 import { zxidZero } from '@corral/protocol';
@@ -53,8 +53,10 @@ export function snapshotOf(
   };
 }
 
-const snapCountFor = ({ tree }: State): number =>
-  Math.max(snapCountMin, (tree.dataBytes + tree.count * nodeFixedBytes) / snapshotBytesPerTxn);
+/** The size of an uncompressed snapshot, without its sessions and ACLs. */
+export const snapshotBytesOf = ({ tree }: Pick<State, 'tree'>): number => tree.dataBytes + tree.count * nodeFixedBytes;
+
+const snapCountFor = (state: State): number => Math.max(snapCountMin, snapshotBytesOf(state) / snapshotBytesPerTxn);
 
 export class Snapshots {
   readonly #options: ReplicaOptions;
@@ -87,6 +89,11 @@ export class Snapshots {
     const isDue = this.#txns > dueTxns || (snapBytes > 0 && logBytes - this.#bytesAtSnapshot > this.#dueBytes);
     if (isDue && !this.#isWriting) this.start(logBytes, state);
     else if (logBytesMax > 0 && logBytes - this.#bytesAtRoll > logBytesMax) this.#roll(logBytes);
+  }
+
+  /** Makes a snapshot due at the next commit, when the state is known to be part of the ensemble's history. */
+  request(): void {
+    if (!this.#isWriting) this.#txns = Infinity;
   }
 
   /** Starts a snapshot of the applied state. False if one is already being written. */
