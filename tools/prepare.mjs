@@ -22,7 +22,6 @@ if (isTemporaryClone && isGlobal) {
   process.exitCode = 1;
 } else if (isPacking) {
   node('tools/setup.mjs', '--server');
-  node('node_modules/typescript7/bin/tsc', '-b', '--noCheck', 'packages/testing');
   // The bundler may not be installed before this point.
   const { buildRootPackage } = await import('./release/root-package.mjs');
   await buildRootPackage();

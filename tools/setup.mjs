@@ -1,5 +1,5 @@
 // `npm run build`, and the first step of the other scripts: installs what is missing and compiles what has changed. It
-// prints nothing when there is nothing to do. With --server it builds only what `corral` needs, and checks no types.
+// prints nothing when there is nothing to do. With --server it builds only `corral` and the libraries, and checks no types.
 
 import { spawn } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
@@ -17,17 +17,24 @@ if (major < 20 || (major === 20 && minor < 19)) {
   fail(`Corral needs Node 20.19 or newer; this is ${process.versions.node}`);
 }
 
-// npm writes this file last, so an installation that was interrupted counts as missing.
-const installed = modified(at('node_modules', '.package-lock.json'));
-if (installed < modified(at('package-lock.json'))) {
-  console.log('Installing packages (npm ci) ...');
-  if (!(await succeeds('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error']))) fail('npm ci failed');
-}
-if (!existsSync(at('packages', 'server', 'dist', 'index.js'))) console.log('Compiling ...');
 // By path: TypeScript 6, which some tools need for its API, has a `tsc` too.
 const tsc = at('node_modules', 'typescript7', 'bin', 'tsc');
+// npm writes this file last, so an installation that was interrupted counts as missing.
+const installed = modified(at('node_modules', '.package-lock.json'));
+// So does one without the compiler (a development package) or its binary (an optional one).
+const hasCompiler = [tsc, at('node_modules', '@typescript', `typescript-${process.platform}-${process.arch}`)].every(
+  existsSync,
+);
+if (installed < modified(at('package-lock.json')) || !hasCompiler) {
+  console.log('Installing packages (npm ci) ...');
+  // These override NODE_ENV=production and npm's `omit` setting.
+  const include = ['--include=dev', '--include=optional'];
+  if (!(await succeeds('npm', ['ci', ...include, '--no-audit', '--no-fund', '--loglevel=error'])))
+    fail('npm ci failed');
+}
+if (!existsSync(at('packages', 'server', 'dist', 'index.js'))) console.log('Compiling ...');
 const builds = process.argv.includes('--server')
-  ? [[tsc, '-b', '--noCheck', 'packages/cli']]
+  ? [[tsc, '-b', '--noCheck', 'packages/cli', 'packages/testing']]
   : [
       [tsc, '-b'],
       [tsc, '-p', 'tests/tsconfig.programs.json'],
