@@ -6,7 +6,9 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const skippedFolders = new Set(['node_modules', 'dist', '.git', '.interop', 'coverage', 'data', 'test-data']);
+const skippedFolders = new Set(['node_modules', 'dist', '.git', '.interop', 'coverage', 'test-data']);
+/** The data directory of `npm start`. Folders of that name elsewhere hold sources. */
+const dataDir = join(root, 'data');
 const skippedFiles = /\.(png|svg|ico|bin|gz|snappy)$|^\.git$/; // in a worktree of git, .git is a file
 
 // Written in pieces, so that this file can be checked too.
@@ -35,7 +37,7 @@ function* files(folder) {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) {
-      if (!skippedFolders.has(entry.name)) yield* files(path);
+      if (!skippedFolders.has(entry.name) && path !== dataDir) yield* files(path);
     } else if (entry.isFile() && !skippedFiles.test(entry.name)) yield path;
   }
 }

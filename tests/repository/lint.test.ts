@@ -38,3 +38,14 @@ test('every offence is reported under its rule', async () => {
   for (const [at, [dir, , rule]] of offences.entries())
     expect(output).toMatch(new RegExp(`${dir}/${at}\\.ts:.*\\(${rule}\\)`));
 });
+
+test('forbidden text is found in a source folder named data, but not in the data of npm start', async () => {
+  const cwd = tempDir();
+  cpSync(asset('tools/tidy.mjs'), join(cwd, 'tools/tidy.mjs'));
+  for (const dir of ['data', 'packages/data']) {
+    mkdirSync(join(cwd, dir), { recursive: true });
+    writeFileSync(join(cwd, dir, 'a.ts'), `${'<'.repeat(7)} HEAD`);
+  }
+  const output = await run(process.execPath, ['tools/tidy.mjs'], { cwd, allowFailure: true });
+  expect(output).toBe('packages/data/a.ts:1: a merge conflict\n');
+});
