@@ -85,10 +85,21 @@ class Lane {
   }
 }
 
+/** Follows the growth of the data files, and may delay an append. */
+export interface DiskMeter {
+  /** A task that the next append must wait for, if any. */
+  beforeAppend(bytes: number): Task | undefined;
+  appended(bytes: number): void;
+  snapshotBegan(): void;
+  /** `bytes` is 0 if the snapshot failed. */
+  snapshotEnded(bytes: number): void;
+}
+
 /** Every operation calls its `done` exactly once, and never synchronously. */
 export class Disk {
   readonly storage: Storage;
   readonly dirs: HistoryDirs;
+  meter: DiskMeter | undefined;
   readonly #compression: Compression;
   readonly #log: LogWriter;
   readonly #lane = new Lane();
@@ -147,7 +158,10 @@ export class Disk {
   }
 
   *#append(firstZxid: Zxid, records: Uint8Array): Steps {
+    const delay = this.meter?.beforeAppend(records.length);
+    if (delay !== undefined) yield delay;
     const created = yield* this.#log.append(firstZxid, records);
+    this.meter?.appended(records.length);
     if (created !== undefined)
       yield* this.#writeMetadata(newestLogFile, withNewLog(this.storage.files, this.dirs, created));
   }
@@ -249,11 +263,13 @@ export class Disk {
     const stored = yield* writeSnapshot(this.storage, this.dirs.snapDir, source);
     this.#hasSnapshot = true;
     yield* this.#withLogClosed(() => retireHistory(this.storage.files, this.dirs, source.zxid, aside));
+    this.meter?.appended(stored.bytes);
     return stored;
   }
 
   /** Writes a snapshot in the background. A failure is not fatal, because the log still holds everything. */
   snapshot(source: SnapshotSource, done: Done<StoredFile>, compression = this.#compression): void {
+    this.meter?.snapshotBegan();
     const snapshot = this.#fence.admit(source);
     // Wait for pending configuration writes: a leader applies a reconfig before its own disk has it, and must not
     // restart with the new configuration only in a snapshot.
@@ -261,6 +277,7 @@ export class Disk {
     this.#background.add(undefined, this.#snapshot(snapshot, compression), (error, file) => {
       this.#fence.release(snapshot);
       done(error, file);
+      this.meter?.snapshotEnded(file?.bytes ?? 0);
     });
   }
 
@@ -275,9 +292,15 @@ export class Disk {
   /** Deletes the files that the newest `keep` valid snapshots do not need. Verifying them blocks no other operation. */
   purge(keep: number, done: Done<readonly string[]>, keepFrom?: number): void {
     invariant(keep >= 1, 'a purge keeps at least one snapshot', { keep });
-    const inTurn = (removal: Steps<string | undefined>): Steps<string | undefined> =>
-      wait<string | undefined>((ended) => this.#lane.add<string | undefined>(undefined, removal, ended));
-    run(purge(this.storage, this.dirs, keep, inTurn, keepFrom), done);
+    run(
+      purge(this.storage, this.dirs, keep, (removal) => this.inTurn(removal), keepFrom),
+      done,
+    );
+  }
+
+  /** Runs `steps` between two other changes of the history. */
+  inTurn<T>(steps: Steps<T>): Steps<T> {
+    return wait<T>((ended) => this.#lane.add(undefined, steps, ended));
   }
 
   /** Records which data files exist, so that `restoreDeleted` can detect an external deletion. */

@@ -97,6 +97,7 @@ export class NodeStorage implements Storage {
   }
 
   remove(path: string): Task {
+    this.#verified.delete(path);
     return task(() => unlink(path));
   }
 

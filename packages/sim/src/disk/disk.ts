@@ -139,6 +139,13 @@ export class SimDisk implements PlainDisk {
     return file.read(offset, length);
   }
 
+  /** Total size of all files, including temporary ones. */
+  get bytesUsed(): number {
+    let bytes = 0;
+    for (const file of this.names.values()) bytes += file.size;
+    return bytes;
+  }
+
   exists(path: string): boolean {
     return this.names.has(path);
   }
