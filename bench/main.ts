@@ -2,6 +2,7 @@
 
 const suites: Readonly<Record<string, readonly [summary: string, run: () => Promise<unknown>]>> = {
   compare: ['Corral beside Apache, etcd or another build (default)', () => import('./suites/compare/main.ts')],
+  aging: ['disk and memory of three servers during 20 GiB of writes', () => import('./suites/aging/main.ts')],
   api: ['how long HTTP requests block the event loop', () => import('./suites/api.ts')],
   changes: ['write throughput beside change streams', () => import('./suites/changes.ts')],
   clients: ['the client beside other Node clients', () => import('./suites/clients/main.ts')],
