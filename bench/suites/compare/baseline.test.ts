@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { compare, ratiosOf } from './baseline.ts';
-import { suiteOf } from './cases.ts';
+import { asset } from '../../../tests/harness/places.ts';
+import { compare, publishedRatios, ratiosOf } from './baseline.ts';
+import { largeSuiteOf, suiteOf, tlsSuiteOf } from './cases.ts';
 import { planOf } from './plan.ts';
 import { runKey } from './report.ts';
 
@@ -16,11 +18,28 @@ test('a ratio compares the two servers in the same round, and needs both', () =>
 });
 
 test.each([
-  [[1.5, 1.9, 1.93], true, 'SLOWER'],
-  [[1.5, 1.9, 1.95], false, 'ok'],
+  [[1.5, 1.9, 2.24], true, 'SLOWER'],
+  [[1.5, 1.9, 2.26], false, 'ok'],
   [[1], false, 'not judged'],
 ])('rounds of %j against a baseline of 2 to 3 are slower: %s', (get, isSlower, word) => {
   expect(compare({ get: [2, 2.5, 3] }, { get })).toEqual([{ isSlower, line: expect.stringContaining(word) }]);
+});
+
+test.each([
+  ['one server', suiteOf(1)],
+  ['three servers', suiteOf(3)],
+  ['TLS', tlsSuiteOf(1)],
+])('every published ratio for %s is the baseline of a case', (_, suite) => {
+  const published = publishedRatios(readFileSync(asset('docs/benchmarks.md'), 'utf8'), suite);
+  const names = [...suite.cases, ...largeSuiteOf(suite.servers).cases].map(({ name }) => name);
+  expect(names).toEqual(expect.arrayContaining(Object.keys(published)));
+});
+
+test('the baseline follows the page, and an unreadable table is an error', () => {
+  const page = '## One server\n\n| case | ops/s | ratio |\n| --- | --: | --: |\n| get 1x1 | 7 | 3.20 |\n';
+  expect(publishedRatios(page, suiteOf(1))).toEqual({ 'get 1x1': [3.2] });
+  for (const word of ['One', 'ratio', '3.20'])
+    expect(() => publishedRatios(page.replace(word, 'x'), suiteOf(1))).toThrow('no table of ratios');
 });
 
 test('a new case has no baseline', () => {

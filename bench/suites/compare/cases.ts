@@ -72,6 +72,7 @@ const ensembleCases: readonly BenchCase[] = [
   row('set', 'set', [64, 16], 3),
   row('multi of 10', 'multi10', [64, 4], 2),
   ...openLoopCases,
+  row('create', 'create', [64, 1]),
   row('create', 'create', [64, 16], 2.5),
 ];
 

@@ -3,11 +3,12 @@
 
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
-import { asset } from '../../../tests/harness/places.ts';
+import { join } from 'node:path';
+import { asset, store } from '../../../tests/harness/places.ts';
 import type { LoadResult } from '../../generator/run.ts';
 import { Samples, inTurn } from '../common/samples.ts';
 import { whole } from '../common/table.ts';
-import { compare, ratiosOf } from './baseline.ts';
+import { compare, publishedRatios, ratiosOf } from './baseline.ts';
 import type { Ratios } from './baseline.ts';
 import type { BenchCase } from './cases.ts';
 import { buildEtcd } from './etcd.ts';
@@ -113,11 +114,13 @@ async function main(): Promise<void> {
 }
 
 async function compareWithBaseline({ suite, savesBaseline }: Plan, ratios: Ratios): Promise<void> {
-  const file = asset(`bench/results/servers-${suite.servers}${suite.variant}.json`);
-  const baseline = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ratios) : {};
-  const verdicts = compare(baseline, ratios);
+  const file = join(store, `baseline-${suite.servers}${suite.variant}.json`);
+  const saved = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ratios) : {};
+  if (existsSync(file)) log(`the ratios saved in ${file} replace the published ones`);
+  const published = publishedRatios(await readFile(asset('docs/benchmarks.md'), 'utf8'), suite);
+  const verdicts = compare({ ...published, ...saved }, ratios);
   for (const { line } of verdicts) log(line);
-  if (savesBaseline) await writeFile(file, `${JSON.stringify({ ...baseline, ...ratios }, undefined, 2)}\n`);
+  if (savesBaseline) await writeFile(file, `${JSON.stringify({ ...saved, ...ratios }, undefined, 2)}\n`);
   else if (verdicts.some(({ isSlower }) => isSlower)) process.exitCode = 1;
 }
 

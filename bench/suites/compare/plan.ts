@@ -44,7 +44,7 @@ export const usage = `npm run bench -- [compare] [options]
   --out FILE      page whose figures are replaced (docs/benchmarks.md; none with --only, --rate, --quick or --set, or
                   when a server is left out)
   --json FILE     every single run, as JSON
-  --save-baseline store the ratios to Apache in bench/results; other runs are compared with them, and fail when slower
+  --save-baseline store this machine's ratios to Apache in .interop/; later runs must reach them instead of the published ones
   --help          this text
 
 Servers run in turns, never at the same time, each on an empty data directory below .interop/ that is removed
