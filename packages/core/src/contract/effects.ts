@@ -220,6 +220,8 @@ export type Input =
   /** A log write failed: the replica halts. */
   | (Moment & { readonly kind: 'diskFailed'; readonly op: DiskOp; readonly reason: string })
   | (Moment & { readonly kind: 'snapshotDone'; readonly zxid: Zxid; readonly error: string | undefined })
+  /** The disk budget needs a snapshot. It starts with the next commit. */
+  | (Moment & { readonly kind: 'snapshotDue' })
   | EnsembleInput;
 
 export type EnsembleInput =

@@ -111,6 +111,8 @@ export abstract class Engine {
       }
       case 'diskFailed':
         return this.halt(`the disk failed: ${input.reason}`);
+      case 'snapshotDue':
+        return this.snapshots.request();
       case 'snapshotDone':
         return this.snapshots.done(input.zxid, input.wall, input.error);
       default:
