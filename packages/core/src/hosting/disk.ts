@@ -1,6 +1,6 @@
-// Runs a server's disk operations in order. The core relies on one completion implying all earlier ones. Only snapshots
-// are written and read in the background. After the first error nothing more is written, because the state of the disk
-// is unknown.
+// Runs a server's disk operations in order. The core relies on one completion implying all earlier ones. Snapshots,
+// purges and checks of the snapshot directory have queues of their own, so that no append waits for that disk. After the
+// first error nothing more is written, because the state of the disk is unknown.
 
 import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -9,11 +9,14 @@ import { invariant } from '../base/invariant.ts';
 import { copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
-import { newestLogFile, recordHistory, withNewLog } from '../log/newest-log.ts';
+import { newestLogFile, recordHistory } from '../log/newest-log.ts';
 import { recover } from '../log/recovery.ts';
 import { retireHistory } from '../log/retire-history.ts';
 import { truncateHistory } from '../log/truncate.ts';
+import { Lane } from './lane.ts';
+import type { Done } from './lane.ts';
 import { LogWriter } from './log-writer.ts';
+import { NewestLogWriter } from './newest-log-writer.ts';
 import { purge } from './purge.ts';
 import { SnapshotCancelled, SnapshotFence } from './snapshot-fence.ts';
 import type { PendingSnapshot } from './snapshot-fence.ts';
@@ -24,66 +27,7 @@ import { writeSnapshot, writeAtomically } from './atomic-file.ts';
 import type { Compression, StoredFile } from './atomic-file.ts';
 import { rosterFile } from '../log/roster-file.ts';
 
-export type Done<T = void> = (error: Error | undefined, value?: T) => void;
-
-interface Job {
-  /** Number of the disk operation. Undefined for work that the core did not request. */
-  readonly op: DiskOp | undefined;
-  readonly begin: () => void;
-}
-
-/** A FIFO queue that runs one job at a time. */
-class Lane {
-  readonly #jobs: Job[] = [];
-  #newest: DiskOp = 0;
-  #isBusy = false;
-
-  get isIdle(): boolean {
-    return this.#jobs.length === 0;
-  }
-
-  get length(): number {
-    return this.#jobs.length;
-  }
-
-  get oldest(): DiskOp | undefined {
-    return this.#jobs.find(({ op }) => op !== undefined)?.op;
-  }
-
-  add<T>(op: DiskOp | undefined, steps: Steps<T>, done: Done<T>): void {
-    // After a restore, a new engine numbers its operations from the start.
-    if (this.oldest === undefined) this.#newest = 0;
-    invariant((op ?? Infinity) > this.#newest, 'disk operations have increasing sequence numbers', { op });
-    this.#newest = op ?? this.#newest;
-    const ended: Done<T> = (error, value) => {
-      invariant(this.#isBusy && this.#jobs[0].op === op, 'disk operations complete once each, in order');
-      this.#jobs.shift();
-      this.#isBusy = false;
-      done(error, value);
-      this.#next();
-    };
-    this.#jobs.push({ op, begin: () => run(steps, ended) });
-    this.#next();
-  }
-
-  /** Holds back this queue's later jobs until the queue `other` has finished its current ones. */
-  waitFor(other: Lane, pause: Task): void {
-    let isDone = false;
-    let resume: Done | undefined;
-    other.add(undefined, wait(pause), () => {
-      isDone = true;
-      resume?.(undefined);
-    });
-    const gate: Task = (done) => (isDone ? done(undefined) : void (resume = done));
-    this.add(undefined, wait(gate), () => undefined);
-  }
-
-  #next(): void {
-    if (this.#isBusy || this.#jobs.length === 0) return;
-    this.#isBusy = true;
-    this.#jobs[0].begin();
-  }
-}
+export type { Done };
 
 /** Follows the growth of the data files, and may delay an append. */
 export interface DiskMeter {
@@ -105,8 +49,11 @@ export class Disk {
   readonly #lane = new Lane();
   /** Queue for background snapshots, which do not change the transaction history. */
   readonly #background = new Lane();
+  /** Orders removals, metadata files and rewrites of the history. No job in it may wait for `#lane`. */
+  readonly #upkeep = new Lane();
+  readonly #newestLog: NewestLogWriter;
   readonly #fence = new SnapshotFence();
-  /** Content of the metadata files (epochs, roster, newestLog), to restore them if they are deleted. */
+  /** Content of the metadata files (epochs, roster), to restore them if they are deleted. */
   readonly #metadata = new Map<string, Uint8Array>();
   #hasSnapshot = false;
   /** Configuration writes that are not yet durable. */
@@ -119,10 +66,11 @@ export class Disk {
     this.dirs = dirs;
     this.#compression = compression;
     this.#log = new LogWriter(storage, dirs.logDir);
+    this.#newestLog = new NewestLogWriter(storage, dirs, this.#upkeep);
   }
 
   get isIdle(): boolean {
-    return this.#lane.isIdle && this.#background.isIdle;
+    return this.#lane.isIdle && this.#background.isIdle && this.#upkeep.isIdle;
   }
 
   /** Number of pending operations. */
@@ -162,8 +110,7 @@ export class Disk {
     if (delay !== undefined) yield delay;
     const created = yield* this.#log.append(firstZxid, records);
     this.meter?.appended(records.length);
-    if (created !== undefined)
-      yield* this.#writeMetadata(newestLogFile, withNewLog(this.storage.files, this.dirs, created));
+    if (created !== undefined) yield* this.#newestLog.add(created);
   }
 
   /** Writes a metadata file in the snapshot directory. */
@@ -180,7 +127,7 @@ export class Disk {
 
   writeEpoch(op: DiskOp, file: EpochFile, value: number, done: Done<StoredFile>): void {
     invariant(Number.isSafeInteger(value), 'an epoch file holds an integer', { file, value });
-    this.#do(op, this.#writeEpoch(file, encodeText(String(value))), done);
+    this.#do(op, this.inTurn(this.#writeEpoch(file, encodeText(String(value)))), done);
   }
 
   *#writeEpoch(file: EpochFile, content: Uint8Array): Steps<StoredFile> {
@@ -190,7 +137,7 @@ export class Disk {
   }
 
   writeRoster(op: DiskOp, text: string, done: Done<StoredFile>): void {
-    this.#do(op, this.#writeMetadata(rosterFile, encodeText(text)), done);
+    this.#do(op, this.inTurn(this.#writeMetadata(rosterFile, encodeText(text))), done);
   }
 
   /** Removes the transactions after `zxid`. */
@@ -216,7 +163,8 @@ export class Disk {
   /** Runs an operation that rewrites the history, after canceling pending snapshots newer than `lastKept`. */
   #rewrite<T>(op: DiskOp, lastKept: number, steps: Steps<T>, done: Done<T>): void {
     const mustWait = this.#fence.beginRewrite(lastKept);
-    this.#do(op, mustWait ? this.#afterSnapshots(steps) : steps, (error, value) => {
+    const alone = this.inTurn(steps);
+    this.#do(op, mustWait ? this.#afterSnapshots(alone) : alone, (error, value) => {
       this.#fence.endRewrite();
       done(error, value);
     });
@@ -230,11 +178,11 @@ export class Disk {
   /** Closes the log, runs `work` on the history's files, and records the new file list. */
   *#withLogClosed(work: () => void): Steps {
     yield* this.#log.close();
-    this.#metadata.delete(newestLogFile);
     yield* this.#blocking(work);
     // A background snapshot may have been renamed without a directory sync yet.
     this.storage.files.syncDir(this.dirs.snapDir);
     recordHistory(this.storage.files, this.dirs);
+    this.#newestLog.load();
   }
 
   /** Runs synchronous file I/O. It blocks the event loop, so pending input events are handled first. */
@@ -298,9 +246,9 @@ export class Disk {
     );
   }
 
-  /** Runs `steps` between two other changes of the history. */
+  /** Runs `steps` while no TRUNC, SNAP or other removal is in progress. Appends continue. */
   inTurn<T>(steps: Steps<T>): Steps<T> {
-    return wait<T>((ended) => this.#lane.add(undefined, steps, ended));
+    return this.#upkeep.inTurn(steps);
   }
 
   /** Records which data files exist, so that `restoreDeleted` can detect an external deletion. */
@@ -309,7 +257,8 @@ export class Disk {
     const { snapDir } = this.dirs;
     const names = files.list(snapDir);
     this.#hasSnapshot = snapshotsIn(names).length > 0;
-    for (const name of [...epochFiles, newestLogFile, rosterFile].filter((file) => names.includes(file)))
+    this.#newestLog.load();
+    for (const name of [...epochFiles, rosterFile].filter((file) => names.includes(file)))
       this.#metadata.set(name, files.read(`${snapDir}/${name}`, 0, files.size(`${snapDir}/${name}`)));
   }
 
@@ -318,26 +267,34 @@ export class Disk {
    * caller must write a snapshot, because older files may be gone too.
    */
   restoreDeleted(done: Done<readonly string[]>): void {
-    this.#lane.add(undefined, this.#restoreDeleted(), done);
+    run(this.#restoreDeleted(), done);
   }
 
   /** Rewrites data files that were deleted externally. A failed check, as with EMFILE, is not a disk failure. */
   *#restoreDeleted(): Steps<readonly string[]> {
-    const { snapDir } = this.dirs;
-    const names = yield* wait(this.storage.names(snapDir));
-    const isLogInPlace = yield* this.#log.isInPlace();
-    // If another process deleted or replaced the open log file, the metadata files may be stale copies too.
-    const lost = [...this.#metadata.keys()].filter((name) => !isLogInPlace || !names.includes(name));
-    const paths = lost.map((name) => `${snapDir}/${name}`);
-    if (this.#hasSnapshot && snapshotsIn(names).length === 0) paths.push(`${snapDir}/snapshot.*`);
-    if (isLogInPlace && paths.length === 0) return paths;
-    return yield* this.#unlessFailed(this.#recreate(lost, isLogInPlace, paths));
+    const logs = yield* this.#lane.inTurn(this.#restoreLog());
+    const lost = yield* this.inTurn(this.#findLost(logs.length > 0));
+    if (lost.length > 0) yield* this.inTurn(this.#unlessFailed(this.#restoreMetadata(lost)));
+    return [...lost.map((name) => `${this.dirs.snapDir}/${name}`), ...logs];
   }
 
-  *#recreate(metadata: readonly string[], isLogInPlace: boolean, paths: readonly string[]): Steps<readonly string[]> {
-    this.storage.files.makeDir(this.dirs.snapDir);
-    for (const name of metadata) yield* this.#writeMetadata(name, this.#metadata.get(name)!);
-    return isLogInPlace ? paths : [...paths, yield* this.#log.recreate()];
+  *#findLost(wasLogLost: boolean): Steps<string[]> {
+    const expected = [...this.#metadata.keys(), ...(this.#newestLog.isStored ? [newestLogFile] : [])];
+    const listing = wait(this.storage.names(this.dirs.snapDir));
+    // The next check would find the log in place, so this one must not fail silently.
+    const names = yield* wasLogLost ? this.#unlessFailed(listing) : listing;
+    // If another process deleted or replaced the open log file, the metadata files may be stale copies too.
+    const lost = expected.filter((name) => wasLogLost || !names.includes(name));
+    return this.#hasSnapshot && snapshotsIn(names).length === 0 ? [...lost, 'snapshot.*'] : lost;
+  }
+
+  *#restoreLog(): Steps<string[]> {
+    return (yield* this.#log.isInPlace()) ? [] : [yield* this.#unlessFailed(this.#log.recreate())];
+  }
+
+  *#restoreMetadata(names: readonly string[]): Steps {
+    for (const [name, content] of this.#metadata) if (names.includes(name)) yield* this.#writeMetadata(name, content);
+    if (names.includes(newestLogFile)) yield* this.#newestLog.store();
   }
 
   /** Calls back when all snapshots requested so far have finished. */
@@ -347,6 +304,6 @@ export class Disk {
 
   /** Closes the log after all pending operations. Fails if any operation has failed. */
   close(done: Done): void {
-    this.#do(undefined, this.#log.close(), done);
+    this.#do(undefined, this.inTurn(this.#log.close()), done);
   }
 }

@@ -11,17 +11,18 @@ import type { Files, HistoryDirs } from './files.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 
 export const newestLogFile = 'newestLog';
+/** A newer list in the log directory. It replaces `newestLog` until that file has caught up. */
+export const pendingFile = 'newestLog.pending';
 
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 export const newestLogContent = (...paths: readonly string[]): Uint8Array => encodeText(`${paths.join('\n')}\n`);
 
-/** Returns the content of the `newestLog` file with `created` added, minus the logs that no snapshot needs. */
-export function withNewLog(files: Files, { snapDir }: HistoryDirs, created: string): Uint8Array {
-  const paths = [...readPaths(files, snapDir).filter((path) => path !== created), created];
+/** `paths` without the logs that none of the snapshots among `names` needs. */
+export function withoutPurged(paths: readonly string[], names: readonly string[]): string[] {
   const logs = logFilesIn(paths.map(nameOf));
-  const [oldest] = snapshotsIn(files.list(snapDir));
+  const [oldest] = snapshotsIn(names);
   const purged = new Set(logs.slice(0, oldest ? -logsAfter(logs, oldest.zxid).length : 0).map(({ name }) => name));
-  return newestLogContent(...paths.filter((path) => !purged.has(nameOf(path))));
+  return paths.filter((path) => !purged.has(nameOf(path)));
 }
 
 /** Records the newest snapshot and the logs in the `newestLog` file. All of them must be durable. */
@@ -31,44 +32,52 @@ export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): v
   const logs = logFilesIn(files.list(logDir));
   if (snapshot.zxid === 0 && logs.length === 0) return;
   const paths = [`${snapDir}/${snapshot.name}`, ...logs.map(({ name }) => `${logDir}/${name}`)];
-  if (paths.join() !== readPaths(files, snapDir).join())
+  const hasPending = files.list(logDir).includes(pendingFile);
+  if (hasPending || paths.join() !== listedPaths(files, { snapDir, logDir }).join())
     files.writeDurably(`${snapDir}/${newestLogFile}`, newestLogContent(...paths));
+  if (hasPending) files.remove(`${logDir}/${pendingFile}`);
 }
 
 /** The snapshot named in the `newestLog` file, if its zxid is after `loaded`. */
-export const newerSnapshot = (files: Files, snapDir: string, loaded: Zxid): NamedFile | undefined =>
-  snapshotsIn(readPaths(files, snapDir).map(nameOf)).find(({ zxid }) => zxid > loaded);
+export const newerSnapshot = (files: Files, dirs: HistoryDirs, loaded: Zxid): NamedFile | undefined =>
+  snapshotsIn(listedPaths(files, dirs).map(nameOf)).find(({ zxid }) => zxid > loaded);
 
 /** Finds a log named in `newestLog` that is not `present` and may have held transactions after snapshot `loaded`. */
 export function missingLog(
   files: Files,
-  snapDir: string,
+  dirs: HistoryDirs,
   loaded: Zxid,
   present: readonly NamedFile[],
 ): NamedFile | undefined {
   const names = new Set(present.map(({ name }) => name));
-  const all = logFilesIn([...new Set([...readPaths(files, snapDir).map(nameOf), ...names])]);
+  const all = logFilesIn([...new Set([...listedPaths(files, dirs).map(nameOf), ...names])]);
   return logsAfter(all, (loaded + 1) as Zxid).find(({ name }) => !names.has(name));
 }
 
 /** Call before deleting logs on purpose, so that a start after a crash does not report them as lost. */
-export function forgetNewestLog(files: Files, { snapDir }: HistoryDirs): void {
-  if (files.list(snapDir).includes(newestLogFile)) files.remove(`${snapDir}/${newestLogFile}`);
+export function forgetNewestLog(files: Files, dirs: HistoryDirs): void {
+  for (const file of newestLogFiles(files, dirs)) files.remove(file);
 }
 
-export const isListed = (files: Files, snapDir: string, path: string): boolean =>
-  readPaths(files, snapDir).map(nameOf).includes(nameOf(path));
+/** The paths of the lists that exist. The last one is in force. */
+export const newestLogFiles = (files: Files, { snapDir, logDir }: HistoryDirs): string[] => [
+  ...(files.list(snapDir).includes(newestLogFile) ? [`${snapDir}/${newestLogFile}`] : []),
+  ...(files.list(logDir).includes(pendingFile) ? [`${logDir}/${pendingFile}`] : []),
+];
+
+export const isListed = (files: Files, dirs: HistoryDirs, path: string): boolean =>
+  listedPaths(files, dirs).map(nameOf).includes(nameOf(path));
 
 /** Compares `path` with the newest log on record, by file name only: the directory may have changed. */
-export const isNewestLog = (files: Files, snapDir: string, path: string): boolean =>
-  readNewestLog(files, snapDir).endsWith(path.slice(path.lastIndexOf('/')));
+export const isNewestLog = (files: Files, dirs: HistoryDirs, path: string): boolean =>
+  readNewestLog(files, dirs).endsWith(path.slice(path.lastIndexOf('/')));
 
 /** Path of the newest log on record; empty if there is none. */
-const readNewestLog = (files: Files, snapDir: string): string => readPaths(files, snapDir).at(-1) ?? '';
+const readNewestLog = (files: Files, dirs: HistoryDirs): string => listedPaths(files, dirs).at(-1) ?? '';
 
-function readPaths(files: Files, snapDir: string): string[] {
-  if (!files.list(snapDir).includes(newestLogFile)) return [];
-  const file = `${snapDir}/${newestLogFile}`;
+export function listedPaths(files: Files, dirs: HistoryDirs): string[] {
+  const file = newestLogFiles(files, dirs).at(-1);
+  if (file === undefined) return [];
   const text = files.read(file, 0, files.size(file));
   return decodeText(text, 0, text.length)
     .split(/\s*\n/)
@@ -78,9 +87,9 @@ function readPaths(files: Files, snapDir: string): string[] {
 /**
  * Throws RecoveryRefused if the newest listed log starts after `last` and is missing, with no later log in its place.
  */
-export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, last: Zxid): void {
-  const file = `${snapDir}/${newestLogFile}`;
-  const path = readNewestLog(files, snapDir);
+export function checkNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): void {
+  const { logDir } = dirs;
+  const path = readNewestLog(files, dirs);
   const at = path.lastIndexOf('/');
   const [dir, name] = [path.slice(0, at), path.slice(at + 1)];
   const [expected] = logFilesIn([name]);
@@ -103,6 +112,6 @@ export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, l
     lostFrom: expected.zxid,
     advice:
       'put the file back, or restore a backup; in an ensemble: empty this directory and let the server fetch its data; ' +
-      `to start without these transactions, delete ${file}`,
+      `to start without these transactions, delete ${newestLogFiles(files, dirs).join(' and ')}`,
   });
 }

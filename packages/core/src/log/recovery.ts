@@ -109,7 +109,7 @@ class Recovery<T extends RecoveryTarget> {
     this.#last = loaded.snapshot?.zxid ?? zxidZero;
     checkNewestLog(this.#files, this.#options, this.#last);
     const unproven = new Set(loaded.skipped.map((snapshot) => snapshot.zxid));
-    const newer = newerSnapshot(this.#files, snapDir, this.#last);
+    const newer = newerSnapshot(this.#files, this.#options, this.#last);
     if (newer !== undefined) unproven.add(newer.zxid);
     const needed = logsAfter(logs, this.#last);
     needed.forEach((log, index) => {
@@ -118,7 +118,7 @@ class Recovery<T extends RecoveryTarget> {
     });
     this.#checkSkipped(loaded, unproven);
     const present = logs.filter((log) => !this.#empty.has(log));
-    const log = missingLog(this.#files, snapDir, loaded.snapshot?.zxid ?? zxidZero, present);
+    const log = missingLog(this.#files, this.#options, loaded.snapshot?.zxid ?? zxidZero, present);
     const missingFile = newer && unproven.has(newer.zxid) ? `${snapDir}/${newer.name}` : log && `${logDir}/${log.name}`;
     this.#retireCoveredLogs(logs, loaded);
     if (this.#options.readOnly !== true) this.#repairs.settle(missingFile === undefined);
@@ -248,7 +248,7 @@ class Recovery<T extends RecoveryTarget> {
    */
   #checkWasEmpty(path: string, log: NamedFile): void {
     this.#empty.add(log);
-    if (log.zxid > this.#last && isNewestLog(this.#files, this.#options.snapDir, path))
+    if (log.zxid > this.#last && isNewestLog(this.#files, this.#options, path))
       throw this.#damage(faults.emptied(path, log.zxid));
   }
 
@@ -305,7 +305,7 @@ class Recovery<T extends RecoveryTarget> {
    */
   #cutInHeader(path: string, log: NamedFile, following: NamedFile | undefined): boolean {
     const size = this.#files.size(path);
-    const isUnfinished = following === undefined && !isNewestLog(this.#files, this.#options.snapDir, path);
+    const isUnfinished = following === undefined && !isNewestLog(this.#files, this.#options, path);
     if (size < logHeaderBytes && (isUnfinished || log.zxid > this.#last)) return true;
     for (let offset = 0; offset < size; offset += 1 << 20) {
       if (this.#files.read(path, offset, 1 << 20).some((byte) => byte !== 0)) return false;

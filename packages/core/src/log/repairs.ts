@@ -63,7 +63,7 @@ export class Repairs {
     for (const path of this.#used) this.#files.sync(path);
     this.#files.syncDir(snapDir);
     if (logDir !== snapDir) this.#files.syncDir(logDir);
-    if (isComplete && [...this.#removed].some((path) => isListed(this.#files, snapDir, path)))
+    if (isComplete && [...this.#removed].some((path) => isListed(this.#files, this.#dirs, path)))
       forgetNewestLog(this.#files, this.#dirs);
     for (const change of this.#changes) change();
   }

@@ -169,7 +169,7 @@ class RepairPlan {
     if (offset <= logHeaderBytes) this.#moveAside(file);
     else this.#keepPrefix(file, offset);
     // In a copied directory, the newest-log marker still names the original's log, which recovery would require.
-    if (offset <= logHeaderBytes && isNewestLog(this.#files, this.#snapDir, file))
+    if (offset <= logHeaderBytes && isNewestLog(this.#files, directoriesOf(this.#directories), file))
       this.#moveAside(path.join(this.#snapDir, newestLogFile));
     return true;
   }
