@@ -31,12 +31,17 @@ export { rosterFile } from './log/roster-file.ts';
 export { isNewestLog, newestLogFile } from './log/newest-log.ts';
 export { decidePurge } from './log/purge.ts';
 export type { PurgeDecision, PurgeInput } from './log/purge.ts';
+export { asideBytes, planDisk, reaching } from './log/disk-plan.ts';
+export type { Aside, DiskPlan, DiskPolicy, DiskUsage, MeasuredFile, Volume } from './log/disk-plan.ts';
 // Startup, and the code that connects the core to a disk, a clock and a network.
 export { bootMember, bootStandalone, secureStart } from './hosting/boot.ts';
 export type { MemberBoot, Restored, StandaloneBoot } from './hosting/boot.ts';
+export { compactHistory } from './hosting/compact.ts';
 export { ConfigFiles } from './hosting/config-files.ts';
 export type { ConfigKind } from './hosting/config-files.ts';
 export { Disk } from './hosting/disk.ts';
+export { DiskBudget } from './hosting/disk-budget.ts';
+export type { BudgetEvent } from './hosting/disk-budget.ts';
 export { SnapshotCancelled } from './hosting/snapshot-fence.ts';
 export { LogWriter } from './hosting/log-writer.ts';
 export { MemoryDisk } from './hosting/memory-disk.ts';
@@ -63,7 +68,7 @@ export { RepeatedNotes } from './zab/throttled-log.ts';
 export type { Decision } from './zab/decision-trace.ts';
 export { QuorumVerifier } from './zab/quorum.ts';
 export { nextConfig, votersOf } from './zab/leading/reconfiguration.ts';
-export { snapshotOf } from './state/snapshots.ts';
+export { snapshotBytesOf, snapshotOf } from './state/snapshots.ts';
 export { RestoredState } from './state/restored-state.ts';
 export type {
   CachedAnswers,

@@ -22,7 +22,7 @@ export type { FlatSettings } from './embedded.ts';
 export { wordNames } from './four-letter/words.ts';
 /** Tools for data directories. */
 export { NodeFiles } from './storage/node-files.ts';
-export { describeDiagnosis, diagnose, reachFindings } from './data-tools/doctor.ts';
+export { describeDiagnosis, diagnose, reachFindings, spaceFindings } from './data-tools/doctor.ts';
 export type { DataDirectories, Diagnosis, Finding } from './data-tools/doctor.ts';
 export { repair, tidyUp } from './data-tools/doctor-repair.ts';
 export type { Repair } from './data-tools/doctor-repair.ts';

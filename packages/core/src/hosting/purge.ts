@@ -2,7 +2,7 @@
 // snapshots before logs, so that a crash at any point leaves the newest state complete.
 
 import { logFilesIn, snapshotsIn } from '../log/file-names.ts';
-import type { Files, HistoryDirs } from '../log/files.ts';
+import type { HistoryDirs } from '../log/files.ts';
 import { decidePurge } from '../log/purge.ts';
 import { wait } from './steps.ts';
 import type { Steps } from './steps.ts';
@@ -11,7 +11,7 @@ import type { Storage } from './storage.ts';
 /** Names of the `keep` latest readable snapshots, or of all if there are fewer. */
 export function* goodSnapshots(storage: Storage, { snapDir }: HistoryDirs, keep: number): Steps<ReadonlySet<string>> {
   const good = new Set<string>();
-  const snapshots = snapshotsIn(storage.files.list(snapDir));
+  const snapshots = snapshotsIn(yield* wait(storage.names(snapDir)));
   // With at most `keep` snapshots, none will be deleted, so skip verifying them.
   if (snapshots.length <= keep) return good;
   for (const { name } of snapshots.reverse()) {
@@ -22,15 +22,17 @@ export function* goodSnapshots(storage: Storage, { snapDir }: HistoryDirs, keep:
 }
 
 /** Paths of the files that can be deleted, in the order of deletion. */
-export function obsoleteFiles(
-  files: Files,
+export function* obsoleteFiles(
+  storage: Storage,
   { snapDir, logDir }: HistoryDirs,
   keep: number,
   good: ReadonlySet<string>,
   keepFrom?: number,
-): string[] {
-  const snapshots = snapshotsIn(files.list(snapDir)).map((file) => ({ ...file, valid: good.has(file.name) }));
-  const obsolete = decidePurge({ snapshots, logs: logFilesIn(files.list(logDir)), keep, keepFrom });
+): Steps<string[]> {
+  const names = yield* wait(storage.names(snapDir));
+  const logs = logFilesIn(logDir === snapDir ? names : yield* wait(storage.names(logDir)));
+  const snapshots = snapshotsIn(names).map((file) => ({ ...file, valid: good.has(file.name) }));
+  const obsolete = decidePurge({ snapshots, logs, keep, keepFrom });
   return [
     ...obsolete.snapshots.map((name) => `${snapDir}/${name}`),
     ...obsolete.logs.map((name) => `${logDir}/${name}`),
@@ -53,7 +55,7 @@ export function* purge(
   const good = yield* goodSnapshots(storage, dirs, keep);
   const removed: string[] = [];
   for (;;) {
-    const path = yield* inTurn(removeFirst(storage, () => obsoleteFiles(storage.files, dirs, keep, good, keepFrom)));
+    const path = yield* inTurn(removeFirst(storage, obsoleteFiles(storage, dirs, keep, good, keepFrom)));
     if (path === undefined) break;
     removed.push(path);
   }
@@ -61,8 +63,8 @@ export function* purge(
   return removed;
 }
 
-function* removeFirst(storage: Storage, obsolete: () => string[]): Removal {
-  const [path] = obsolete();
+function* removeFirst(storage: Storage, obsolete: Steps<string[]>): Removal {
+  const [path] = yield* obsolete;
   if (path !== undefined) yield storage.remove(path);
   return path;
 }

@@ -2,12 +2,13 @@
 // doctor-repair.ts has the repairs.
 
 import * as path from 'node:path';
-import { RecoveryRefused, logFilesIn, recover, snapshotsIn } from '@corral/core';
-import type { Files, RecoveryTarget, RefusalFacts } from '@corral/core';
+import { RecoveryRefused, asideBytes, logFilesIn, recover, snapshotsIn } from '@corral/core';
+import type { Files, HistoryDirs, RecoveryTarget, RefusalFacts } from '@corral/core';
 import { epochOf, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd } from './inspect.ts';
 import type { InspectedFiles } from './inspect.ts';
+import { measureDisk, volumeStates } from '../storage/disk-usage.ts';
 import { NodeFiles, temporaryPrefix } from '../storage/node-files.ts';
 import { historyReach } from '../storage/retention.ts';
 
@@ -78,6 +79,26 @@ export function reachFindings(diagnosis: Diagnosis): Finding[] {
   if (reach === undefined || diagnosis.findings.some(({ level }) => level === 'problem')) return [];
   const text = `the history reaches back to ${formatZxid(reach.zxid)}, written at ${new Date(reach.since).toISOString()}`;
   return [{ level: 'ok', file: diagnosis.snapDir, text }];
+}
+
+const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+
+/** Lists the set-aside data, and reports the volumes that are low on space. */
+export async function spaceFindings(dirs: HistoryDirs): Promise<Finding[]> {
+  const usage = await measureDisk(dirs);
+  const asides = usage.asides.map((aside): Finding => ({
+    level: 'note',
+    file: path.join(aside.snapBytes === 0 && aside.logBytes > 0 ? dirs.logDir : dirs.snapDir, aside.name),
+    text: `set-aside data, which takes ${mib(asideBytes([aside]))}: copy it if you need it, as the server may delete it for space`,
+  }));
+  const low = volumeStates(dirs, usage)
+    .filter(({ isLow }) => isLow)
+    .map(({ dir, usedPercent, freeBytes }): Finding => ({
+      level: 'note',
+      file: dir,
+      text: `disk space is low: the volume is ${usedPercent} % full, with ${mib(freeBytes)} free, and a full disk halts the server`,
+    }));
+  return [...asides, ...low];
 }
 
 interface Start {

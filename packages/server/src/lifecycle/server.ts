@@ -2,6 +2,7 @@
 // itself on an unrecoverable error.
 
 import { run, secureStart } from '@corral/core';
+import type { DiskUsage } from '@corral/core';
 import { formatHostPort, formatZxid } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
 import type { AdminServer } from '../http/admin/admin-server.ts';
@@ -30,7 +31,8 @@ import { requestProbe } from '../metrics/replica-metrics.ts';
 import { replicaOptions } from '../host/replica-options.ts';
 import { dataDirs, ensureDirs, writeMyId, writeMemberConfig, readState, restore } from '../storage/restore.ts';
 import { HostStatus } from '../status/host-status.ts';
-import { startAutopurge } from '../storage/purge.ts';
+import { Autopurge } from '../storage/autopurge.ts';
+import { makeRoom } from '../storage/make-room.ts';
 import { guardFiles } from '../storage/deleted-files.ts';
 import { NodeStorage } from '../storage/node-storage.ts';
 import { promised } from '../storage/task.ts';
@@ -45,6 +47,7 @@ const noPorts: HeldPorts = new Map();
 
 /** The loaded configuration, plus the environment that supplies the OTEL_* variables. */
 type Setup = LoadedConfig & { readonly env?: NodeJS.ProcessEnv };
+type Measured = Setup & { readonly usage: DiskUsage };
 
 export interface StartOptions {
   /** Quorum and election ports that the caller has already bound. */
@@ -63,7 +66,7 @@ export class CorralServer {
   readonly #listener: ClientListener;
   readonly #threads: ClientThreads | undefined;
   readonly #unlock: () => void;
-  readonly #stopPurging: () => void;
+  readonly #autopurge: Autopurge;
   #stopGuarding: (() => void) | undefined;
   readonly #security: Security;
   readonly #telemetry: Telemetry;
@@ -94,7 +97,8 @@ export class CorralServer {
     let server: CorralServer | undefined;
     try {
       await security.checkKerberos();
-      server = new CorralServer(loaded, logger, unlock, held, security);
+      const usage = await makeRoom(new LiveSettings(loaded), replicaOptions(config, 0, false), logger);
+      server = new CorralServer({ ...loaded, usage }, logger, unlock, held, security);
       if (loaded.isNewId) writeMyId(config);
       await server.#open(beforeServing);
       return server;
@@ -102,7 +106,7 @@ export class CorralServer {
       if (server !== undefined) {
         server.#listener.stopAccepting();
         server.host.stop();
-        server.#stopPurging();
+        server.#autopurge.stop();
         await server.#threads?.stop();
         await server.#telemetry.stop();
         await Promise.all(server.#admin.map((admin) => admin.close()));
@@ -113,7 +117,7 @@ export class CorralServer {
     }
   }
 
-  private constructor(loaded: Setup, logger: Logger, unlock: () => void, held: HeldPorts, security: Security) {
+  private constructor(loaded: Measured, logger: Logger, unlock: () => void, held: HeldPorts, security: Security) {
     const { config, env } = loaded;
     const audit = (this.#audit = config.auditEnabled ? new AuditLog(config, logger) : undefined);
     this.#security = security;
@@ -161,16 +165,13 @@ export class CorralServer {
       halted: (reason) => this.#halt(reason),
       ...timingParts(this, metrics),
     };
-    this.host = new EngineHost(parts, restored);
+    const host = (this.host = new EngineHost(parts, restored));
     security.clientLogins.answer = (request, step) => this.host.step({ kind: 'saslAnswered', request, step });
     this.#listener = clientPort(this, threads, security.clientTls, logger);
-    this.facts = new HostStatus(
-      loaded,
-      { settings, history, labels, metrics, host: this.host, listener: this.#listener, security, audit },
-      (snapshot) => this.#restore(snapshot),
-    );
+    const disk = (this.#autopurge = new Autopurge({ settings, host, logger, labels }, loaded.usage));
+    const sources = { settings, history, labels, metrics, host, listener: this.#listener, security, audit, disk };
+    this.facts = new HostStatus(loaded, sources, (snapshot) => this.#restore(snapshot));
     this.facts.restored(restored.result, restoredMs);
-    this.#stopPurging = startAutopurge(settings, this.host.disk, logger, (zxid) => labels.purge(zxid));
     applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
   }
 
@@ -197,6 +198,7 @@ export class CorralServer {
     this.#history.start();
     this.#labels.start();
     host.start();
+    this.#autopurge.start();
     this.facts.startedServing();
     this.#stopWatching = this.#security.start(this.#logger);
     this.#audit?.record({ operation: 'serverStart', code: 0 });
@@ -292,7 +294,7 @@ export class CorralServer {
   async #stop(): Promise<void> {
     this.facts.stoppedServing();
     this.#listener.stopAccepting();
-    this.#stopPurging();
+    this.#autopurge.stop();
     this.#stopGuarding?.();
     this.#stopWatching?.();
     this.#api?.close();

@@ -1,6 +1,15 @@
 // corral doctor: diagnoses a running ensemble, a configuration or a data directory, and repairs data directories.
 
-import { describeDiagnosis, diagnose, reachFindings, repair, restoreVote, tidyUp, voteFindings } from '@corral/server';
+import {
+  describeDiagnosis,
+  diagnose,
+  reachFindings,
+  repair,
+  restoreVote,
+  spaceFindings,
+  tidyUp,
+  voteFindings,
+} from '@corral/server';
 import type { DataDirectories } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -12,7 +21,7 @@ import { colorsFor, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { existing, missesLogs } from '../../lib/data-files.ts';
-import { limitFindings } from './limits.ts';
+import { diskFindings, limitFindings } from './limits.ts';
 
 interface DoctorOptions {
   readonly config?: string;
@@ -78,7 +87,12 @@ async function live(globals: GlobalOptions, admin: string | undefined, context: 
   const facts = await examineLive(globals, context);
   const { obstacleFindings } = await import('../../ensemble/quorum-obstacles.ts');
   const obstacles = await obstacleFindings(facts.status, admin, globals);
-  const found = [...findings(facts), ...limitFindings(facts.metrics, facts.sequences), ...obstacles];
+  const found = [
+    ...findings(facts),
+    ...limitFindings(facts.metrics, facts.sequences),
+    ...diskFindings(facts.metrics),
+    ...obstacles,
+  ];
   const colors = colorsFor(context.stdout, context, globals.color);
   const paint = { ok: colors.green, warning: colors.yellow, problem: colors.red };
   const text = () =>
@@ -143,7 +157,12 @@ async function examine(directories: DataDirectories, output: OutputFormat, conte
   const ofFiles = diagnose(directories);
   const diagnosis = {
     ...ofFiles,
-    findings: [...ofFiles.findings, ...reachFindings(ofFiles), ...voteFindings(directories)],
+    findings: [
+      ...ofFiles.findings,
+      ...reachFindings(ofFiles),
+      ...(await spaceFindings(ofFiles)),
+      ...voteFindings(directories),
+    ],
   };
   await report(context, output, { value: diagnosis, text: () => `${describeDiagnosis(diagnosis)}\n` });
   if (missesLogs(directories, diagnosis))

@@ -1,4 +1,4 @@
-// Findings of `corral doctor`: how far back snapshots and logs reach, and sequence counters close to overflow.
+// Findings of `corral doctor`: how far back snapshots and logs reach, disk space, and sequence counters close to overflow.
 
 import type { Stat } from '@corral/client';
 import { counted } from '@corral/protocol';
@@ -32,6 +32,25 @@ export function limitFindings(metrics: LiveFacts['metrics'], sequences: readonly
   const [longest, shortest] = [ageText(Math.max(...reaches)), ageText(Math.min(...reaches))];
   const text = `the history reaches back ${longest}${shortest === longest ? '' : `, on one server only ${shortest}`}`;
   return [{ level: 'ok', text }, ...warnings];
+}
+
+const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+
+export function diskFindings(metrics: LiveFacts['metrics']): Finding[] {
+  const found: Finding[] = [];
+  for (const [server, values] of metrics ?? []) {
+    const { disk_used_percent: percent = 0, disk_free_bytes: free = 0, set_aside_bytes: aside = 0 } = values;
+    if (values.disk_space_low === 1)
+      found.push({
+        level: 'warning',
+        text: `disk space is low on ${server}: its volume is ${percent} % full, with ${mib(free)} free`,
+        advice:
+          'a full disk halts the server: enlarge the volume, delete other files, or check the autopurge.* settings',
+      });
+    if (aside > 0)
+      found.push({ level: 'ok', text: `${server} has ${mib(aside)} of set-aside data; doctor --data-dir lists it` });
+  }
+  return found;
 }
 
 function ageText(seconds: number): string {

@@ -6,7 +6,8 @@ import { parseMoment, timeForms } from '../../../history/moment.ts';
 import { readCommitted } from '../../../status/committed-log.ts';
 import { DamagedLog, readerOf, recordsOf } from '../../../storage/log-reader.ts';
 import type { LogReader } from '../../../storage/log-reader.ts';
-import { historyReach } from '../../../storage/retention.ts';
+import { measureDisk } from '../../../storage/disk-usage.ts';
+import { reachOf } from '../../../storage/retention.ts';
 import type { Call } from '../context/call.ts';
 import { outlineOf } from '../operations/txn-outline.ts';
 import type { Ending } from './events.ts';
@@ -91,7 +92,7 @@ async function lastBefore(time: number, call: Call): Promise<number | Ending> {
     if (records.length > 0 && outlineOf(records[0]).time <= time)
       return records.findLast((record) => outlineOf(record).time <= time)!.zxid;
   }
-  const reach = historyReach(call.host.disk.dirs);
+  const reach = reachOf(await measureDisk(call.host.disk.dirs));
   // A snapshot at zxid 0 is a new server's empty tree, so it also covers all earlier times.
   if (reach !== undefined && call.host.restoredAt <= reach.zxid && (reach.zxid === 0 || reach.since <= time))
     return reach.zxid;

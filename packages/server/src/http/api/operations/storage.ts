@@ -4,12 +4,20 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ProblemError } from '@corral/api';
 import type { RouteOutput } from '@corral/api';
-import { decidePurge, logFilesIn, logHeaderBytes, markBytes, snapshotsIn } from '@corral/core';
+import {
+  decidePurge,
+  logFilesIn,
+  logHeaderBytes,
+  markBytes,
+  planDisk,
+  snapshotBytesOf,
+  snapshotsIn,
+} from '@corral/core';
 import { ProtocolError, counted, formatZxid } from '@corral/protocol';
 import { dataDirs } from '../../../storage/restore.ts';
 import { errorCode } from '../../../storage/node-files.ts';
-import { snapshotsKeptMin } from '../../../storage/purge.ts';
-import { historyReach, planRetention } from '../../../storage/retention.ts';
+import { measureDisk } from '../../../storage/disk-usage.ts';
+import { diskPolicy, reachOf } from '../../../storage/retention.ts';
 import { checkSnapshot } from '../../../storage/snapshot-files.ts';
 import type { Call } from '../context/call.ts';
 import { DamagedLog, LogReader, recordsOf } from '../../../storage/log-reader.ts';
@@ -27,9 +35,12 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
   const { config } = call.facts;
   const ranking = new Ranking<Listing['files'][number]>(paging);
   const { snapDir, logDir, snapshots, logs } = await filesOf(call);
-  const keep = Math.max(snapshotsKeptMin, config.snapRetainCount);
-  const { keepFrom, bytes, bytesMax, retainMs } = await planRetention(call.facts.settings, { snapDir, logDir });
-  const reach = historyReach({ snapDir, logDir });
+  const usage = await measureDisk({ snapDir, logDir });
+  const policy = diskPolicy(call.facts.settings, usage);
+  const treeBytes = snapshotBytesOf(call.host.engine.inspect().state);
+  const { keep, keepFrom, bytes, bytesMax } = planDisk(usage, policy, treeBytes, Date.now());
+  const { retainMs } = policy;
+  const reach = reachOf(usage);
   const history =
     reach === undefined ? null : { bytes, bytesMax, retainMs, since: reach.since, zxid: formatZxid(reach.zxid) };
   // Assume that all snapshots are valid. A real purge verifies them, which is too slow for a listing.

@@ -1,0 +1,155 @@
+// The budget on a real Disk, with a writer that never pauses and snapshots that are much slower than the log.
+
+import type { Zxid } from '@corral/protocol';
+import { expect, it } from 'vitest';
+import type { Aside, DiskPolicy, DiskUsage, MeasuredFile } from '../log/disk-plan.ts';
+import { logFilesIn, snapshotsIn } from '../log/file-names.ts';
+import { Disk } from './disk.ts';
+import { DiskBudget } from './disk-budget.ts';
+import { MemoryDisk } from './memory-disk.ts';
+import { PlainFiles, PlainStorage } from './plain-disk.ts';
+
+const batch = new Uint8Array(1000);
+/** A hundredth of a batch, which ends as a snapshot must. */
+const chunk = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 1, 0x2f);
+const limit = 100_000;
+const usual: DiskPolicy = {
+  keep: 3,
+  keepMin: 1,
+  retainMs: Infinity,
+  bytesMax: limit,
+  paceBytes: limit,
+  logBytesMin: 2000,
+};
+
+class Rig {
+  policy: DiskPolicy | undefined = usual;
+  treeBytes = 2000;
+  volumeBytes = Infinity;
+  asides: Aside[] = [];
+  isServing = true;
+  isSnapshotHung = false;
+  peakBytes = 0;
+  snapshots = 0;
+  zxid = 0;
+  readonly #memory = new MemoryDisk();
+  readonly #pending: (() => void)[] = [];
+  /** They fire only when no I/O is pending. */
+  readonly #timers = new Set<() => void>();
+  readonly #storage = new PlainStorage(new PlainFiles(this.#memory), (change) => this.#pending.push(change));
+  #isSnapshotDue = false;
+
+  /** One life of a server. */
+  write(batches: number): this {
+    this.#storage.verifySnapshot = () => (done) => this.#pending.push(() => done(undefined, true));
+    const disk = new Disk(this.#storage, { snapDir: '/d', logDir: '/d' });
+    const budget = this.#budgetOf(disk);
+    const append = (left: number): void =>
+      disk.append(++this.zxid, this.zxid as Zxid, batch, (error) => {
+        if (error !== undefined) throw error;
+        if (this.#isSnapshotDue) this.#snapshot(disk);
+        if (left > 1) append(left - 1);
+      });
+    this.#isSnapshotDue = false;
+    budget.start();
+    if (this.isSnapshotHung) budget.snapshotBegan();
+    append(batches);
+    while (this.#pending.length + this.#timers.size > 0) {
+      (this.#pending.shift() ?? [...this.#timers][0])();
+      this.peakBytes = Math.max(this.peakBytes, this.bytes);
+    }
+    return this;
+  }
+
+  get bytes(): number {
+    return [...this.#memory.content.values()].reduce((sum, file) => sum + file.length, 0);
+  }
+
+  #snapshot(disk: Disk): void {
+    let left = this.treeBytes / chunk.length;
+    this.#isSnapshotDue = false;
+    disk.roll();
+    const source = { zxid: this.zxid as Zxid, next: () => (left-- > 0 ? chunk : null), abandon: () => undefined };
+    disk.snapshot(source, () => this.snapshots++);
+  }
+
+  #usage(): DiskUsage {
+    const names = this.#memory.list('/d');
+    const sizeOf = (name: string): number => this.#memory.size(`/d/${name}`);
+    const measure = (select: typeof logFilesIn): MeasuredFile[] =>
+      select(names).map(({ name, zxid }) => ({ zxid, bytes: sizeOf(name), modified: 0 }));
+    return {
+      snapshots: measure(snapshotsIn),
+      logs: measure(logFilesIn),
+      labels: [],
+      asides: this.asides,
+      temporaryBytes: names.filter((name) => name.endsWith('.tmp')).reduce((sum, name) => sum + sizeOf(name), 0),
+      snapVolume: { bytes: this.volumeBytes, freeBytes: this.volumeBytes - this.bytes },
+      logVolume: undefined,
+    };
+  }
+
+  #budgetOf(disk: Disk): DiskBudget {
+    return new DiskBudget({
+      disk,
+      time: {
+        moment: () => ({ now: 0, wall: 0 }),
+        at: (_now, task) => {
+          this.#timers.add(task);
+          return () => this.#timers.delete(task);
+        },
+      },
+      jitter: 0,
+      survey: (done) => this.#pending.push(() => done(undefined, this.#usage())),
+      policy: () => this.policy,
+      treeBytes: () => this.treeBytes,
+      isServing: () => this.isServing,
+      requestSnapshot: () => (this.#isSnapshotDue = true),
+      removeAside: (name) => {
+        this.asides = this.asides.filter((one) => one.name !== name);
+        return this.#storage.pause;
+      },
+      report: (event) => expect(event).not.toHaveProperty('error'),
+    });
+  }
+}
+
+const rig = (changes: Partial<Rig> = {}): Rig => Object.assign(new Rig(), changes);
+
+it.each([3, 10])('never exceeds the limit while it keeps %d snapshots', (keep) => {
+  const policy = { ...usual, keep, bytesMax: keep * limit, paceBytes: keep * limit };
+  const { peakBytes } = rig({ policy, treeBytes: 5000 }).write(3000);
+  expect(peakBytes).toBeLessThanOrEqual(policy.bytesMax);
+  expect(peakBytes).toBeGreaterThan(policy.bytesMax / 2);
+});
+
+it('meets the limit when no life of the server lasts for a snapshot interval', () => {
+  const server = rig();
+  for (let life = 0; life < 200; life++) server.write(3);
+  expect(server.peakBytes).toBeLessThanOrEqual(limit);
+});
+
+it('writes no more snapshot than log for a tree above the limit', () => {
+  const { snapshots, peakBytes } = rig({ treeBytes: 2 * limit }).write(2000);
+  expect(snapshots).toBeLessThanOrEqual(10);
+  expect(peakBytes).toBeLessThan(9 * 2 * limit);
+});
+
+it.each([2, 10, 20, 30, 40])('never fills a volume of which the tree takes %d percent', (percent) => {
+  const policy = { ...usual, bytesMax: Infinity, paceBytes: Infinity };
+  const { peakBytes } = rig({ policy, volumeBytes: 2 * limit, treeBytes: 2000 * percent }).write(
+    percent > 20 ? 250 : 600,
+  );
+  expect(peakBytes).toBeLessThan(2 * limit);
+});
+
+it('keeps appending while a snapshot hangs', () => {
+  expect(rig({ isSnapshotHung: true }).write(200).zxid).toBe(200);
+});
+
+it('deletes set-aside data only while the server serves, and nothing while purging is disabled', () => {
+  const asides = ['damaged-1', 'damaged-2'].map((name) => ({ name, snapBytes: limit, logBytes: 0 }));
+  expect(rig({ asides }).write(1).asides).toEqual(asides.slice(1));
+  expect(rig({ asides, isServing: false }).write(1).asides).toEqual(asides);
+  expect(rig({ asides, policy: undefined }).write(300)).toMatchObject({ asides, snapshots: 0 });
+});

@@ -1,0 +1,238 @@
+// The disk budget as a pure function: from the files and the free space, decides when the next snapshot is due, how much
+// history a purge retains, and which set-aside data must go. hosting/disk-budget.ts carries it out.
+
+export interface MeasuredFile {
+  readonly zxid: number;
+  readonly bytes: number;
+  readonly modified: number;
+}
+
+/** The directories of one name, such as `damaged-…`, below the snapshot directory and the log directory. */
+export interface Aside {
+  readonly name: string;
+  readonly snapBytes: number;
+  readonly logBytes: number;
+}
+
+/** Both sizes are Infinity if the file system does not report them. */
+export interface Volume {
+  readonly bytes: number;
+  readonly freeBytes: number;
+}
+
+/** Every list is sorted oldest first. */
+export interface DiskUsage {
+  readonly snapshots: readonly MeasuredFile[];
+  readonly logs: readonly MeasuredFile[];
+  readonly labels: readonly MeasuredFile[];
+  readonly asides: readonly Aside[];
+  /** The part of the next snapshot that is already written. */
+  readonly temporaryBytes: number;
+  readonly snapVolume: Volume;
+  /** Undefined if the logs are on the volume of the snapshots. */
+  readonly logVolume: Volume | undefined;
+}
+
+export interface DiskPolicy {
+  /** Snapshots to retain whatever their size, and the fewest to retain if a volume would otherwise fill. */
+  readonly keep: number;
+  readonly keepMin: number;
+  /** The period of history to retain within `bytesMax`. */
+  readonly retainMs: number;
+  readonly bytesMax: number;
+  /** Snapshots come early enough for the files to fit this size. With Infinity, only the free space counts. */
+  readonly paceBytes: number;
+  /** The least log that is worth a snapshot. */
+  readonly logBytesMin: number;
+}
+
+export interface DiskPlan {
+  /** The size of all files, and its limit. */
+  readonly bytes: number;
+  readonly bytesMax: number;
+  /** A purge retains `keep` snapshots, and those from the zxid `keepFrom` on. */
+  readonly keep: number;
+  readonly keepFrom: number;
+  /** A purge would delete something, so it is worth verifying the snapshots. */
+  readonly hasExpired: boolean;
+  /** A volume lacks the reserve for the next snapshot and the writes until then. */
+  readonly isShort: boolean;
+  /** The purge cannot wait for its interval. */
+  readonly mustPurge: boolean;
+  /** The set-aside data to delete next. Undefined while a purge can still free space. */
+  readonly aside: Aside | undefined;
+  /** Log bytes between two snapshots, and since the newest one. */
+  readonly intervalBytes: number;
+  readonly tailBytes: number;
+  readonly hasRoomForSnapshot: boolean;
+  /** Growth after which this plan is out of date. */
+  readonly stepBytes: number;
+  /** Log bytes that may be appended while a snapshot or a purge is in progress. */
+  readonly leadBytes: number;
+}
+
+/** Bytes in the snapshot directory and in the log directory. */
+type Sizes = Omit<Aside, 'name'>;
+
+/** A volume, seen from the history. */
+interface Space {
+  /** The part of `sizes` that is on this volume. */
+  readonly share: (sizes: Sizes) => number;
+  readonly free: number;
+  /** The free space plus what snapshots, logs and labels take. */
+  readonly room: number;
+  /** What the next snapshot will take here. */
+  readonly snapshot: number;
+}
+
+/** The share of its room that the history leaves free, besides the next snapshot. */
+const reserveShare = 0.2;
+/** The share of the size limit that the history yields to set-aside data. */
+const asideShare = 0.5;
+
+/** Its zxid has epoch 0, so a standalone server wrote it, and it was certainly committed. */
+const isStandalone = ({ name }: Aside): boolean => /^discarded-[\da-f]{1,8}(-\d+)?$/.test(name);
+
+const total = ({ snapBytes, logBytes }: Sizes): number => snapBytes + logBytes;
+const sumOf = (files: readonly MeasuredFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
+export const asideBytes = (asides: readonly Aside[]): number => asides.reduce((sum, one) => sum + total(one), 0);
+
+/** The last file that begins before `zxid`, and all later ones. */
+export function reaching<T extends { readonly zxid: number }>(files: readonly T[], zxid = Infinity): T[] {
+  const last = files.findLastIndex((file) => file.zxid < zxid);
+  return files.slice(Math.max(0, last));
+}
+
+/** The size of the files that cover `zxid` and everything after it. */
+function sizesFrom({ snapshots, logs, labels }: DiskUsage, zxid: number): Sizes {
+  const from = (files: readonly MeasuredFile[]): number => sumOf(reaching(files, zxid + 1));
+  return { snapBytes: from(snapshots) + from(labels), logBytes: from(logs) };
+}
+
+/** `treeBytes` is the size of an uncompressed snapshot of the present tree, and `wall` the time. */
+export function planDisk(usage: DiskUsage, policy: DiskPolicy, treeBytes: number, wall: number): DiskPlan {
+  return new Planner(usage, policy, treeBytes).plan(wall);
+}
+
+class Planner {
+  readonly #usage: DiskUsage;
+  readonly #policy: DiskPolicy;
+  readonly #history: Sizes;
+  readonly #asideBytes: number;
+  readonly #tailBytes: number;
+  /** The larger of the newest snapshot and the next one. */
+  readonly #snapshotBytes: number;
+  /** The first has the snapshots, the last the logs. */
+  readonly #spaces: readonly Space[];
+
+  constructor(usage: DiskUsage, policy: DiskPolicy, treeBytes: number) {
+    const { snapVolume, logVolume } = usage;
+    const newest = usage.snapshots.at(-1) ?? { zxid: -1, bytes: 0 };
+    this.#usage = usage;
+    this.#policy = policy;
+    this.#history = sizesFrom(usage, -1);
+    this.#asideBytes = asideBytes(usage.asides);
+    this.#tailBytes = sumOf(usage.logs.filter(({ zxid }) => zxid > newest.zxid));
+    // The second estimate is the better one for compressed snapshots.
+    const next = Math.min(treeBytes, newest.bytes + this.#tailBytes);
+    this.#snapshotBytes = Math.max(newest.bytes, next);
+    const space = (share: Space['share'], free: number, snapshot: number): Space => {
+      return { share, free, snapshot, room: free + share(this.#history) };
+    };
+    const free = snapVolume.freeBytes + usage.temporaryBytes;
+    this.#spaces =
+      logVolume === undefined
+        ? [space(total, free, next)]
+        : [space((sizes) => sizes.snapBytes, free, next), space((sizes) => sizes.logBytes, logVolume.freeBytes, 0)];
+  }
+
+  plan(wall: number): DiskPlan {
+    const { snapshots, logs, temporaryBytes, logVolume } = this.#usage;
+    const { retainMs, logBytesMin, keepMin } = this.#policy;
+    const stored = total(this.#history) + this.#asideBytes;
+    // The files never take more than they leave free.
+    const bytesMax = Math.floor(
+      Math.min(this.#policy.bytesMax, ...this.#spaces.map(({ free }) => (stored + free) / 2)),
+    );
+    const oldestOf = (count: number): number => snapshots.at(-count)?.zxid ?? -1;
+    let { keep } = this.#policy;
+    while (keep > keepMin && this.#isShortWith(sizesFrom(this.#usage, oldestOf(keep)))) keep--;
+    const intervalBytes = this.#interval(keep);
+    const stepBytes = Math.min(intervalBytes / 2, Math.max(bytesMax / 16, this.#snapshotBytes / 4, logBytesMin));
+    const historyMax = bytesMax - Math.min(this.#asideBytes, bytesMax * asideShare) - this.#snapshotBytes - stepBytes;
+    const keepFrom = retainMs === 0 ? Infinity : this.#oldestRetained(wall - retainMs, historyMax);
+    const first = Math.min(keepFrom, oldestOf(keep));
+    const hasExpired =
+      snapshots.length > keep && (snapshots[0].zxid < first || (logs.at(1)?.zxid ?? Infinity) <= first);
+    const isShort = this.#isShortWith(this.#history);
+    return {
+      bytes: stored + temporaryBytes,
+      bytesMax,
+      keep,
+      keepFrom,
+      hasExpired,
+      isShort,
+      mustPurge: isShort || stored > bytesMax || total(this.#history) > historyMax,
+      aside: hasExpired ? undefined : this.#asideToDelete(stored, bytesMax),
+      intervalBytes,
+      tailBytes: this.#tailBytes,
+      hasRoomForSnapshot: this.#spaces[0].free > this.#spaces[0].snapshot,
+      stepBytes,
+      // A log with a volume of its own waits for the snapshot disk only to keep that volume from filling.
+      leadBytes: logVolume === undefined ? intervalBytes / 2 : logVolume.freeBytes / (keep + 2),
+    };
+  }
+
+  #isShortWith(history: Sizes): boolean {
+    const { logBytesMin } = this.#policy;
+    return this.#spaces.some(
+      ({ share, room, snapshot }) =>
+        share(history) + snapshot > Math.min(room * (1 - reserveShare), room - 2 * logBytesMin),
+    );
+  }
+
+  /**
+   * Just before a purge there are `keep + 1` snapshots and `keep + 2` logs: one log overlaps the oldest snapshot, and one
+   * has grown while the newest was written.
+   */
+  #interval(keep: number): number {
+    const { paceBytes, logBytesMin } = this.#policy;
+    const { free, room, snapshot } = this.#spaces.at(-1)!;
+    const fitting = (bytes: number, snapshotBytes: number): number => (bytes - (keep + 1) * snapshotBytes) / (keep + 2);
+    const forLimit = fitting(paceBytes - Math.min(this.#asideBytes, paceBytes * asideShare), this.#snapshotBytes);
+    // An old, long log goes only after `keep` more snapshots, so those must fit into the free space.
+    const forVolume = Math.min(fitting(room * (1 - reserveShare), snapshot), free / (keep + 1));
+    // Against a snapshot storm: the limit is worth one byte of snapshot per byte of log, and the volume four, or as
+    // many as it takes for the logs to fit at all.
+    const least = Math.min(this.#snapshotBytes / 4, (room - 2 * snapshot) / (2 * (keep + 2)));
+    return Math.max(Math.min(Math.max(forLimit, this.#snapshotBytes), forVolume), least, logBytesMin);
+  }
+
+  /** The zxid of the last snapshot at or before the time `since`, or of a later one if the files would not fit. */
+  #oldestRetained(since: number, bytesMax: number): number {
+    // A SNAP removes all logs, which cuts off the older snapshots.
+    const snapshots = reaching(this.#usage.snapshots, this.#usage.logs.at(0)?.zxid);
+    const byAge = snapshots.findLastIndex(({ modified }) => modified <= since);
+    const fits = ({ zxid }: MeasuredFile): boolean => {
+      const sizes = sizesFrom(this.#usage, zxid);
+      return total(sizes) <= bytesMax && !this.#isShortWith(sizes);
+    };
+    return snapshots.slice(Math.max(0, byAge)).find(fits)?.zxid ?? Infinity;
+  }
+
+  /** Set-aside data may be the only copy of committed writes, so it goes only where snapshots and purges cannot help. */
+  #asideToDelete(stored: number, bytesMax: number): Aside | undefined {
+    const { asides } = this.#usage;
+    const { keepMin, logBytesMin } = this.#policy;
+    const oldest = asides.slice(0, -1).find((one) => !isStandalone(one));
+    if (oldest !== undefined && stored > bytesMax && this.#asideBytes > bytesMax * asideShare) return oldest;
+    // The others go only if a volume is about to fill, and if that saves it.
+    const inOrder = [...asides.filter((one) => !isStandalone(one)), ...asides.filter(isStandalone)];
+    for (const { share, free, room, snapshot } of this.#spaces) {
+      const lacking = Math.max(snapshot + logBytesMin - free, (keepMin + 1) * snapshot + 8 * logBytesMin - room);
+      const gain = asides.reduce((sum, one) => sum + share(one), 0);
+      if (lacking > 0 && gain >= Math.max(lacking, logBytesMin)) return inOrder.find((one) => share(one) > 0);
+    }
+    return undefined;
+  }
+}

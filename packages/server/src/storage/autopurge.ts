@@ -1,0 +1,161 @@
+// Runs the core's disk budget on a server: supplies its timers and measurements, and reports in the log and the metrics.
+
+import { DiskBudget, asideBytes, planDisk, snapshotBytesOf } from '@corral/core';
+import type { Aside, BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
+import type { LiveSettings } from '../config/live.ts';
+import type { Logger } from '../logging/logger.ts';
+import { measureDisk, measureVolumes, removeAside, volumeStates } from './disk-usage.ts';
+import type { VolumeState } from './disk-usage.ts';
+import { startPurging } from './purge.ts';
+import { diskPolicy, isPurging, reachOf } from './retention.ts';
+import { task } from './task.ts';
+
+/** Others may fill the volume, so its free space is polled. A change by `freeShare` has the files measured. */
+const poll = { everyMs: 1000, freeShare: 1 / 16, measureMs: 60_000 };
+const warningIntervalMs = 600_000;
+
+interface AutopurgeParts {
+  readonly settings: LiveSettings;
+  readonly host: { readonly disk: Disk; readonly engine: Engine; step(input: InputBody): void };
+  readonly logger: Logger;
+  /** `purge` gets the zxid at which the history begins, and never rejects. */
+  readonly labels: { purge(before: number): Promise<void> };
+}
+
+type DiskGauges = Record<
+  | `history_${'reach_seconds' | 'bytes' | 'limit_bytes'}`
+  | `disk_${'free_bytes' | 'used_percent' | 'space_low'}`
+  | 'set_aside_bytes',
+  number
+>;
+
+export const reportAsideDeleted = (logger: Logger, aside: Aside): void =>
+  logger.warn(
+    { directory: aside.name, bytes: asideBytes([aside]) },
+    'set-aside data was deleted: it does not fit into history.maxSizeInMb or the free disk space',
+  );
+
+export class Autopurge {
+  readonly #parts: AutopurgeParts;
+  readonly #budget: DiskBudget;
+  /** The latest measurement. Metrics come from it, so that a scrape never waits for the disk. */
+  #usage: DiskUsage;
+  #measuredAt = 0;
+  #warnedAt = -Infinity;
+  #labelsPurged = { before: 0, at: 0 };
+  #polling: NodeJS.Timeout | undefined;
+  #stopPurging: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(parts: AutopurgeParts, usage: DiskUsage) {
+    const { settings, host } = parts;
+    const { disk } = host;
+    this.#parts = parts;
+    this.#usage = usage;
+    this.#budget = new DiskBudget({
+      disk,
+      time: {
+        moment: () => ({ now: performance.now(), wall: Date.now() }),
+        at(now, work) {
+          const timer = setTimeout(work, Math.max(0, now - performance.now()));
+          return () => clearTimeout(timer);
+        },
+      },
+      jitter: Math.random(),
+      survey: task(async () => {
+        this.#measuredAt = performance.now();
+        return (this.#usage = await measureDisk(disk.dirs));
+      }),
+      policy: (volumes) => (isPurging(settings) ? diskPolicy(settings, volumes) : undefined),
+      treeBytes: () => this.#treeBytes,
+      isServing: () => host.engine.isServing,
+      requestSnapshot: () => host.step({ kind: 'snapshotDue' }),
+      removeAside: (name) => task(() => removeAside(disk.dirs, name)),
+      report: (event) => this.#report(event),
+    });
+  }
+
+  /** Changing the interval or the retention purges immediately and restarts the timer. */
+  start(): void {
+    const { settings } = this.#parts;
+    const schedule = (): void => {
+      this.#stopPurging?.();
+      if (this.#isStopped) return;
+      this.#stopPurging = startPurging(settings.config.purgeIntervalHours, () => this.#budget.purge());
+    };
+    this.#budget.start();
+    schedule();
+    settings.follow(['purgeIntervalHours', 'historyRetainHours', 'historyMaxSizeMb'], schedule);
+    this.#polling = setTimeout(() => void this.#poll(), poll.everyMs).unref();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#polling);
+    this.#stopPurging?.();
+    this.#budget.stop();
+  }
+
+  get usage(): DiskUsage {
+    return this.#usage;
+  }
+
+  gauges(): DiskGauges {
+    const [usage, volume, now] = [this.#usage, this.#volume, Date.now()];
+    const { bytes, bytesMax } = planDisk(usage, { ...diskPolicy(this.#parts.settings, usage), retainMs: 0 }, 0, now);
+    return {
+      history_reach_seconds: Math.max(0, Math.round((now - (reachOf(usage)?.since ?? now)) / 1000)),
+      history_bytes: bytes,
+      history_limit_bytes: bytesMax,
+      set_aside_bytes: asideBytes(usage.asides),
+      disk_free_bytes: volume?.freeBytes ?? -1,
+      disk_used_percent: volume?.usedPercent ?? 0,
+      disk_space_low: Number(volume?.isLow ?? false),
+    };
+  }
+
+  get #treeBytes(): number {
+    return snapshotBytesOf(this.#parts.host.engine.inspect().state);
+  }
+
+  get #volume(): VolumeState | undefined {
+    return volumeStates(this.#parts.host.disk.dirs, this.#usage, this.#treeBytes).at(0);
+  }
+
+  async #poll(): Promise<void> {
+    // The next measurement reports a lasting error.
+    const now = await measureVolumes(this.#parts.host.disk.dirs).catch(() => this.#usage);
+    if (this.#isStopped) return;
+    const hasChanged = (['snapVolume', 'logVolume'] as const).some((volume) => {
+      const before = this.#usage[volume]?.freeBytes ?? 0;
+      return Math.abs((now[volume]?.freeBytes ?? 0) - before) > before * poll.freeShare;
+    });
+    if (hasChanged || performance.now() - this.#measuredAt >= poll.measureMs) this.#budget.check();
+    this.#polling?.refresh();
+  }
+
+  #report(event: BudgetEvent): void {
+    const { logger } = this.#parts;
+    if (event.kind === 'failed')
+      return logger.error({ error: String(event.error) }, 'old snapshots and logs could not be deleted');
+    if (event.kind === 'asideDeleted') return reportAsideDeleted(logger, event);
+    if (event.removed.length > 0) return logger.info({ files: event.removed.length }, 'old snapshots and logs deleted');
+    this.#purgeLabels();
+    const volume = this.#volume;
+    if (volume?.isLow !== true || performance.now() - this.#warnedAt < warningIntervalMs) return;
+    this.#warnedAt = performance.now();
+    const advice = event.plan === undefined ? 'enable autopurge.purgeInterval' : 'delete other files';
+    logger.warn(
+      { directory: volume.dir, freeBytes: volume.freeBytes, usedPercent: volume.usedPercent },
+      `disk space is low, and a full disk halts the server: enlarge the volume, or ${advice}`,
+    );
+  }
+
+  #purgeLabels(): void {
+    const [before, at] = [reachOf(this.#usage)?.zxid ?? 0, performance.now()];
+    // Labels of purged transactions may still arrive from other members.
+    if (before === this.#labelsPurged.before && at - this.#labelsPurged.at < poll.measureMs) return;
+    this.#labelsPurged = { before, at };
+    void this.#parts.labels.purge(before);
+  }
+}

@@ -1,0 +1,126 @@
+// Measures the data files and their volumes. It makes one call at a time, so that a hung disk cannot take the threads
+// that the log needs.
+
+import type { Stats } from 'node:fs';
+import { lstat, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { logFilesIn, snapshotsIn } from '@corral/core';
+import type { Aside, DiskUsage, HistoryDirs, MeasuredFile, Volume } from '@corral/core';
+import { labelFilesIn } from './label-files.ts';
+import { errorCode, temporaryPrefix } from './node-files.ts';
+
+const asideName = /^(damaged|differing|discarded)-/;
+/** Free space below both of these is low. */
+const low = { share: 0.2, bytes: 20 * 2 ** 30 };
+
+export type Volumes = Pick<DiskUsage, 'snapVolume' | 'logVolume'>;
+
+function unlessGone(error: unknown): undefined {
+  if (errorCode(error) !== 'ENOENT') throw error;
+  return undefined;
+}
+
+const namesIn = async (dir: string): Promise<string[]> => (await readdir(dir).catch(unlessGone)) ?? [];
+const isDirectory = async (path: string): Promise<boolean> =>
+  (await lstat(path).catch(unlessGone))?.isDirectory() === true;
+
+/** Apache's preallocated logs are sparse, so count the blocks. */
+const bytesOf = ({ size, blocks }: Stats): number => Math.min(size, blocks * 512 || Infinity);
+const inodeOf = ({ dev, ino }: Stats): string => `${dev}:${ino}`;
+
+async function volumeOf(dir: string): Promise<Volume> {
+  const found = await statfs(dir).catch(() => undefined);
+  if (found === undefined || found.blocks === 0) return { bytes: Infinity, freeBytes: Infinity };
+  return { bytes: found.blocks * found.bsize, freeBytes: found.bavail * found.bsize };
+}
+
+export async function measureVolumes({ snapDir, logDir }: HistoryDirs): Promise<Volumes> {
+  const snapVolume = await volumeOf(snapDir);
+  if (logDir === snapDir) return { snapVolume, logVolume: undefined };
+  const logVolume = await volumeOf(logDir);
+  const deviceOf = async (dir: string): Promise<number | undefined> => (await stat(dir).catch(unlessGone))?.dev;
+  // Directories with project quotas share a device, but each has its own size.
+  const isShared = logVolume.bytes === snapVolume.bytes && (await deviceOf(snapDir)) === (await deviceOf(logDir));
+  return { snapVolume, logVolume: isShared ? undefined : logVolume };
+}
+
+export async function measureDisk(dirs: HistoryDirs): Promise<DiskUsage> {
+  const { snapDir, logDir } = dirs;
+  const names = await namesIn(snapDir);
+  const logNames = logDir === snapDir ? names : await namesIn(logDir);
+  const counted = new Set<string>();
+  const measure = async (dir: string, named: readonly { name: string; zxid: number }[]): Promise<MeasuredFile[]> => {
+    const files: MeasuredFile[] = [];
+    for (const { name, zxid } of named) {
+      const found = await stat(join(dir, name)).catch(unlessGone);
+      if (found === undefined) continue;
+      counted.add(inodeOf(found));
+      files.push({ zxid, bytes: bytesOf(found), modified: found.mtimeMs });
+    }
+    return files;
+  };
+  const temporary = names.filter((name) => name.startsWith(temporaryPrefix)).map((name) => ({ name, zxid: 0 }));
+  return {
+    snapshots: await measure(snapDir, snapshotsIn(names)),
+    labels: await measure(snapDir, labelFilesIn(names)),
+    logs: await measure(logDir, logFilesIn(logNames)),
+    asides: await measureAsides(dirs, new Set([...names, ...logNames].sort()), counted),
+    temporaryBytes: (await measure(snapDir, temporary)).reduce((sum, { bytes }) => sum + bytes, 0),
+    ...(await measureVolumes(dirs)),
+  };
+}
+
+/** A hard link counts once: for the history (`counted`), or else for the newest directory that has it. */
+async function measureAsides(dirs: HistoryDirs, names: ReadonlySet<string>, counted: Set<string>): Promise<Aside[]> {
+  const found: { name: string; snap: Stats[]; log: Stats[]; modified: number }[] = [];
+  for (const name of [...names].filter((one) => asideName.test(one))) {
+    const snap = await filesIn(join(dirs.snapDir, name));
+    const log = dirs.logDir === dirs.snapDir ? [] : await filesIn(join(dirs.logDir, name));
+    // Not the time of the directory: an interrupted deletion would make it the newest.
+    const modified = Math.max(...[...snap, ...log].map(({ mtimeMs }) => mtimeMs));
+    if (snap.length + log.length > 0) found.push({ name, snap, log, modified });
+  }
+  const sizeOf = (files: readonly Stats[]): number => {
+    const own = files.filter((file) => file.nlink === 1 || !counted.has(inodeOf(file)));
+    for (const file of own) counted.add(inodeOf(file));
+    return own.reduce((sum, file) => sum + bytesOf(file), 0);
+  };
+  const newestFirst = found.sort((a, b) => a.modified - b.modified).reverse();
+  return newestFirst.map(({ name, snap, log }) => ({ name, snapBytes: sizeOf(snap), logBytes: sizeOf(log) })).reverse();
+}
+
+/** Empty unless `dir` is a directory: an archive or a symbolic link of such a name belongs to the operator. */
+async function filesIn(dir: string): Promise<Stats[]> {
+  const files: Stats[] = [];
+  for (const name of (await isDirectory(dir)) ? await namesIn(dir) : []) {
+    const found = await lstat(join(dir, name)).catch(unlessGone);
+    if (found?.isFile() === true) files.push(found);
+  }
+  return files;
+}
+
+export async function removeAside({ snapDir, logDir }: HistoryDirs, name: string): Promise<void> {
+  for (const dir of [join(logDir, name), join(snapDir, name)])
+    if (await isDirectory(dir)) await rm(dir, { recursive: true });
+}
+
+export interface VolumeState extends Volume {
+  readonly dir: string;
+  readonly usedPercent: number;
+  /** Nearly full, or without space for two more snapshots. */
+  readonly isLow: boolean;
+}
+
+/** The volumes of known size, the most endangered first. */
+export function volumeStates({ snapDir, logDir }: HistoryDirs, usage: DiskUsage, treeBytes = 0): VolumeState[] {
+  const stateOf = (dir: string, volume: Volume | undefined, needed: number): VolumeState[] => {
+    if (volume === undefined || volume.bytes === Infinity) return [];
+    const { bytes, freeBytes } = volume;
+    const isLow = freeBytes < Math.max(needed, Math.min(bytes * low.share, low.bytes));
+    return [{ dir, bytes, freeBytes, isLow, usedPercent: Math.round(100 * (1 - freeBytes / bytes)) }];
+  };
+  const needed = 2 * Math.max(treeBytes, usage.snapshots.at(-1)?.bytes ?? 0) - usage.temporaryBytes;
+  return [...stateOf(snapDir, usage.snapVolume, needed), ...stateOf(logDir, usage.logVolume, 0)].sort(
+    (a, b) => Number(b.isLow) - Number(a.isLow) || b.usedPercent - a.usedPercent,
+  );
+}

@@ -1,0 +1,92 @@
+// Frees disk space before startup. A running server snapshots only after a commit, which a full volume prevents.
+
+import { join } from 'node:path';
+import { RecoveryRefused, RestoredState, compactHistory, isSetAside, planDisk, purge } from '@corral/core';
+import { recover, run, snapshotBytesOf, snapshotOf } from '@corral/core';
+import type { DiskPlan, DiskUsage, HistoryDirs, ReplicaOptions } from '@corral/core';
+import { formatZxid } from '@corral/protocol';
+import type { LiveSettings } from '../config/live.ts';
+import type { Logger } from '../logging/logger.ts';
+import { reportAsideDeleted } from './autopurge.ts';
+import { measureDisk, removeAside } from './disk-usage.ts';
+import { NodeFiles, errorCode, temporaryPrefix } from './node-files.ts';
+import { NodeStorage } from './node-storage.ts';
+import { dataDirs, recoveryOptions } from './restore.ts';
+import { diskPolicy, isPurging } from './retention.ts';
+import { promised } from './task.ts';
+
+const isDiskFull = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '');
+
+/** The caller must hold the lock of the data directories. Returns the usage afterward. */
+export async function makeRoom(settings: LiveSettings, options: ReplicaOptions, logger: Logger): Promise<DiskUsage> {
+  const dirs = dataDirs(settings.config);
+  removeLeftovers(dirs, logger);
+  let usage = await measureDisk(dirs);
+  const planFor = (treeBytes: number): DiskPlan => planDisk(usage, diskPolicy(settings, usage), treeBytes, Date.now());
+  const state = isPurging(settings) && planFor(0).isShort ? intactState(settings, options, logger) : undefined;
+  if (state === undefined) return usage;
+  const treeBytes = snapshotBytesOf(state);
+  for (let plan = planFor(treeBytes); plan.isShort; plan = planFor(treeBytes)) {
+    const { keep, keepFrom, aside } = plan;
+    const removed = await promised<readonly string[]>((done) =>
+      run(purge(new NodeStorage(), dirs, keep, undefined, keepFrom), done),
+    );
+    const logBytes = usage.logs.reduce((sum, { bytes }) => sum + bytes, 0);
+    if (removed.length > 0) logger.warn({ files: removed.length }, 'disk space is low: old snapshots and logs deleted');
+    else if (keep === 1 && logBytes > plan.intervalBytes && (await compact(dirs, state, options)))
+      logger.warn({ zxid: formatZxid(state.tree.lastZxid) }, 'disk space is low: the log was replaced by a snapshot');
+    else if (aside !== undefined) {
+      await removeAside(dirs, aside.name);
+      reportAsideDeleted(logger, aside);
+    } else {
+      const advice = keep > 1 ? `remove autopurge.snapRetainCount=${keep}` : 'free space for one snapshot';
+      logger.warn(
+        { directory: dirs.snapDir, freeBytes: usage.snapVolume.freeBytes, snapshotBytes: treeBytes },
+        `disk space is low, and nothing more can be purged: enlarge the volume, or ${advice}`,
+      );
+      break;
+    }
+    usage = await measureDisk(dirs);
+  }
+  return usage;
+}
+
+/** Each crash during a snapshot leaves a temporary file of up to its size. */
+function removeLeftovers({ snapDir, logDir }: HistoryDirs, logger: Logger): void {
+  const files = new NodeFiles();
+  for (const dir of new Set([snapDir, logDir]))
+    for (const name of files.list(dir).filter((one) => one.startsWith(temporaryPrefix))) {
+      files.remove(join(dir, name));
+      logger.info({ file: join(dir, name) }, 'temporary file of an interrupted write deleted');
+    }
+}
+
+/** Undefined if the history is in any doubt: a repair may need every file, and a snapshot would hide the damage. */
+function intactState({ config }: LiveSettings, options: ReplicaOptions, logger: Logger): RestoredState | undefined {
+  const [files, recovery] = [new NodeFiles(), recoveryOptions(config, logger)];
+  if (isSetAside(files, recovery.snapDir)) return undefined;
+  try {
+    const { target, notes, missingFile, snapshotFile } = recover(files, recovery, () => new RestoredState(options));
+    for (const note of notes) logger.warn({}, note);
+    const isWrong = (options.digestEnabled && target.hasDiverged) || target.tree.lastZxid < target.comparableFrom;
+    return isWrong || missingFile !== undefined || snapshotFile === undefined ? undefined : target;
+  } catch (error) {
+    if (error instanceof RecoveryRefused) return undefined;
+    throw error;
+  }
+}
+
+/** False if not even a compressed snapshot fits. */
+async function compact(dirs: HistoryDirs, state: RestoredState, options: ReplicaOptions): Promise<boolean> {
+  for (const compression of ['none', 'gz'] as const) {
+    try {
+      await promised((done) =>
+        run(compactHistory(new NodeStorage(), dirs, snapshotOf(state, options), compression), done),
+      );
+      return true;
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
+  }
+  return false;
+}
