@@ -28,7 +28,7 @@ export type { RestoredMember } from './log/restore-member.ts';
 export { isSetAside } from './log/set-aside.ts';
 export type { HistoryDirs } from './log/files.ts';
 export { rosterFile } from './log/roster-file.ts';
-export { isNewestLog, newestLogFile } from './log/newest-log.ts';
+export { isNewestLog, listedPaths, newestLogFile, newestLogFiles } from './log/newest-log.ts';
 export { decidePurge } from './log/purge.ts';
 export type { PurgeDecision, PurgeInput } from './log/purge.ts';
 export { asideBytes, planDisk, reaching } from './log/disk-plan.ts';
