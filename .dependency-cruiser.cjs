@@ -43,8 +43,8 @@ const layers = {
   'testing/src': 'time faults machine network servers api',
   'shell/src': 'text session commands interpreter',
   'cli/src': 'lib diagram connection nodes admin-client ensemble transfer commands',
-  'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults run
-    wire scenario lab`,
+  'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults
+    procedures run wire scenario lab`,
 };
 
 // A file directly in the directory is an entry point: unless it is listed, it is above all folders.

@@ -121,6 +121,16 @@ export class Auditor {
     this.#knownSnapshots.set(sid, new Set(view.history.snapshots));
   }
 
+  /** Runs `replace`, which puts a backup on a stopped server's disk. The checks go on from that state. */
+  restored(sid: number, replace: () => void): void {
+    const view = this.ghost.server(sid);
+    view.history.added = view.history.shrunk = view.committedAtTrunc = undefined;
+    replace();
+    this.#knownSnapshots.set(sid, new Set(view.history.snapshots));
+    this.#knownEpochs.set(sid, { accepted: view.history.acceptedEpoch, current: view.history.currentEpoch });
+    this.#judge(view);
+  }
+
   damaged(sid: number): void {
     this.ghost.server(sid).isDamaged = true;
   }

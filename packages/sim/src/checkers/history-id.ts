@@ -33,7 +33,6 @@ export class HistoryIdChecker {
   readonly #hasFixedVoters: boolean;
   readonly #rounds = new Map<string, Round>();
   readonly #entries = new Map<number, Claim>();
-  #final = 0;
 
   constructor(ghost: Ghost, hasFixedVoters: boolean) {
     this.#ghost = ghost;
@@ -72,10 +71,12 @@ export class HistoryIdChecker {
 
   /** Checks that a history id becomes final only after a quorum accepted it in one epoch, and that only one id does. */
   #finalized(sid: number, id: number): void {
-    if (id <= 0 || id === this.#final) return;
-    if (this.#final !== 0)
-      return this.#fail(`server ${sid} has committed history id ${id}, but ${this.#final} was committed earlier`);
-    this.#final = id;
+    if (id <= 0 || id === this.#ghost.historyId) return;
+    if (this.#ghost.historyId !== 0)
+      return this.#fail(
+        `server ${sid} has committed history id ${id}, but ${this.#ghost.historyId} was committed earlier`,
+      );
+    this.#ghost.historyId = id;
     const isAgreed = [...this.#rounds.values()].some((one) => one.id === id && this.#isQuorum(one.acceptors));
     if (!isAgreed) this.#fail(`server ${sid} has committed history id ${id}, which no quorum has accepted`);
   }

@@ -1,7 +1,7 @@
 // Invariants 10, 12, 13, 16, 19, 20 and 22: applied state, and the durability of commits.
 
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
-import { hex } from '../ghost/ghost.ts';
+import { epochOfZxid, hex } from '../ghost/ghost.ts';
 import type { SimFile } from '../disk/sim-file.ts';
 import type { LoggedTxn } from '../ghost/durable-history.ts';
 import { commit } from './proposals.ts';
@@ -90,6 +90,8 @@ export function checkDurability(ghost: Ghost): void {
   if (last === undefined) return;
   if (ghost.isOnQuorum(last.zxid, last.hash)) return;
   const count = ghost.holders(last.zxid, last.hash);
+  // A standalone server commits in epoch 0, on its own disk.
+  if (epochOfZxid(last.zxid) === 0 && count > 0) return;
   ghost.fail(
     16,
     'committed durability',

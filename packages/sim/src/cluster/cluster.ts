@@ -97,6 +97,12 @@ export class Cluster implements World {
     return { ...this.config, members: new Map([...this.config.members, [sid, memberOf(sid, role)]]) };
   }
 
+  /** Takes a stopped server that is no member out of the run. */
+  decommission(sid: number): void {
+    this.nodes.delete(sid);
+    this.manualConfigs.set(sid, this.config);
+  }
+
   node(sid: number): SimNode {
     const node = this.nodes.get(sid);
     if (node === undefined) throw new Error(`the simulated ensemble has no server ${sid}`);

@@ -21,6 +21,8 @@ export class SimNode implements Place, ProcessOwner {
   ending: { readonly kind: Ending; readonly reason: string } | undefined;
   /** True after an injected fault that justifies a halt or a failed start. */
   hasInjectedDamage = false;
+  /** True if the server's configuration file lists no members. */
+  isStandalone = false;
   starts = 0;
   diskDelayMs = 0;
 

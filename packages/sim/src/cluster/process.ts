@@ -9,11 +9,22 @@ import {
   Shell,
   SnapshotCancelled,
   bootMember,
+  bootStandalone,
   run,
   secureStart,
   stamped,
 } from '@corral/core';
-import type { InputBody, MemberBoot, Moment, Note, PeerAddress, PeerPort, SnapshotSource, Time } from '@corral/core';
+import type {
+  InputBody,
+  MemberBoot,
+  Moment,
+  Note,
+  PeerAddress,
+  PeerPort,
+  RestoredState,
+  SnapshotSource,
+  Time,
+} from '@corral/core';
 import type { Zxid } from '@corral/protocol';
 import type { NodeClock } from '../base/clock.ts';
 import type { SimDisk } from '../disk/disk.ts';
@@ -37,6 +48,7 @@ export interface ProcessOwner {
   readonly clock: NodeClock;
   /** Extra latency of each disk operation, in milliseconds. */
   readonly diskDelayMs: number;
+  readonly isStandalone: boolean;
   /** Called when the process halts or reaches a crash point. */
   stopped(ending: Ending, reason: string): void;
 }
@@ -101,11 +113,15 @@ export class SimProcess implements EndOwner, Time {
   boot(options: Omit<MemberBoot, keyof typeof historyDirs | 'initializeFile'>): Zxid {
     const { kind, knobs, seed } = this.#world;
     const all = { ...historyDirs, initializeFile, ...options };
-    const recovered = bootMember(this.#storage.files, all, () => kind.emptyState(this.sid, knobs));
+    const { isStandalone } = this.#owner;
+    const emptyState = (): RestoredState => kind.emptyState(this.sid, knobs);
+    const recovered = isStandalone
+      ? bootStandalone(this.#storage.files, { ...historyDirs, leftEnsemble: () => seed }, emptyState)
+      : bootMember(this.#storage.files, all, emptyState);
     const { config, nextConfig } = this.#configs.read(this.#world.configFor(this.sid));
     const isObserver = config.members.get(this.sid)?.role === 'observer';
     const startedAt = this.moment().wall;
-    const setup = { sid: this.sid, config, nextConfig, isObserver, knobs, seed, startedAt };
+    const setup = { sid: this.sid, config, nextConfig, isObserver, isStandalone, knobs, seed, startedAt };
     this.machine = kind.create({ ...setup, host: this.#shell, ghost: this.#world.auditor.ghost, recovered });
     run(secureStart(this.#storage, dataDir, recovered.isNew, this.machine, initializeFile), (error) => {
       if (error !== undefined) throw error;

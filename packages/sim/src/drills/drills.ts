@@ -22,7 +22,7 @@ const lots = workloads.flatMap(({ percent }, index) => Array<number>(percent).fi
 const delayMaxMs = 2;
 
 /** Knob overrides that shorten the rest of a run, to offset the time of a long targeted workload (drill). */
-const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
+export const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
 
 type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan>;
 
@@ -46,15 +46,23 @@ export class Drills {
 
   /** A scheduler with short delays while the targeted workload (drill) runs; afterwards it defers to `usual`. */
   pace(usual: Scheduler): Scheduler {
-    if (this.#number === 0) return usual;
     return { ...usual, delay: (actor, activity) => (this.#fast ?? usual).delay(actor, activity) };
   }
 
+  /** Runs `work` on fast networks and disks. */
+  quickly(work: () => void): void {
+    this.#fast = uniformScheduler(this.#random.stream('delays'), delayMaxMs);
+    work();
+    this.#fast = undefined;
+  }
+
   run(cluster: Cluster): void {
-    if (this.#number === 0) return;
+    if (this.#number > 0) this.quickly(() => this.#run(cluster));
+  }
+
+  #run(cluster: Cluster): void {
     const { run } = workloads[this.#number - 1];
     const drill = new Drill(cluster, this.#random);
-    this.#fast = uniformScheduler(this.#random.stream('delays'), delayMaxMs);
     if (run !== interruptFirstEpochs) {
       drill.heal();
       drill.connect().ask({ kind: 'create', path: root, value: 'drill', mode: 'persistent' });
@@ -62,7 +70,6 @@ export class Drills {
     }
     run(drill);
     drill.finish();
-    this.#fast = undefined;
     cluster.note('the drill is over');
   }
 }

@@ -43,7 +43,7 @@ export function injectFault(
   cluster: Cluster,
   random: Random,
   kind: FaultKind,
-  { near, packet }: Due,
+  { near, packet }: Omit<Due, 'step'>,
 ): string | undefined {
   const all = [...cluster.nodes.values()];
   const up = all.filter(({ state }) => state === 'up');
@@ -214,6 +214,11 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     context.cluster.network.cut(context.node.sid, context.other);
     context.cluster.network.cut(context.other, context.node.sid);
     return untilHealed(context, `${context.node.name} and ${nameOf(context.other)} cannot reach each other`);
+  },
+  blockPort: (context) => {
+    const port = context.random.pick(['quorum', 'election'] as const);
+    context.cluster.network.block(context.node.sid, port);
+    return untilHealed(context, `the ${port} port of ${context.node.name} is blocked`);
   },
   oneWay: (context) => {
     context.cluster.network.cut(context.node.sid, context.other);

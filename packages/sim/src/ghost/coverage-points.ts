@@ -105,7 +105,7 @@ export const marks = [
   'a server does not start on a failing disk',
   // Coverage points for injected faults, one per kind.
   ...['fault kill', 'fault power', 'fault crashPoint', 'fault killPoint', 'fault allDown', 'fault wipe', 'fault pause'],
-  'fault oldData',
+  ...['fault oldData', 'fault blockPort'],
   ...['fault garble', 'fault namesFail', 'fault snapshot', 'fault readOnly'],
   'a lost file is harmless',
   'a lost file costs the vote',

@@ -183,6 +183,27 @@ export class Ghost {
     if (config !== undefined) this.configure(config);
   }
 
+  /** Commits that an operator has given up on purpose. */
+  readonly rolledBack = new Set<number>();
+  /** The ensemble's final history id; 0 until there is one. */
+  historyId = 0;
+  /** The new voters while an operator edits the configuration files. A quorum of them or of the old ones counts. */
+  editedVoters: readonly number[] | undefined;
+
+  /** Gives up the commits after `zxid`, as a restore does. */
+  rollBack(zxid: number): void {
+    while (this.lastCommitted > zxid) {
+      this.rolledBack.add(this.lastCommitted);
+      this.committedHash.delete(this.committed.pop()!.zxid);
+    }
+  }
+
+  /** Records that every configuration file now lists these voters. */
+  setVoters(sids: readonly number[]): void {
+    for (const view of this.servers.values()) view.isVoter = sids.includes(view.sid);
+    this.editedVoters = undefined;
+  }
+
   /** Records a committed configuration. */
   configure(config: EnsembleConfig): void {
     for (const view of this.servers.values()) {
@@ -261,7 +282,9 @@ export class Ghost {
     if (this.hierarchy.groups !== undefined) return winsGroups(this.hierarchy, (sid) => condition(this.server(sid)));
     let lead = 0;
     for (const view of this.servers.values()) if (view.isVoter) lead += condition(view) ? 1 : -1;
-    return lead > 0;
+    const edited = this.editedVoters;
+    if (lead > 0 || edited === undefined) return lead > 0;
+    return 2 * edited.filter((sid) => condition(this.server(sid))).length > edited.length;
   }
 
   /** True if a quorum has the transaction on disk. Wiped and corrupt disks count, since they may have had it. */

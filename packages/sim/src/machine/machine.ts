@@ -65,6 +65,7 @@ export interface MachineSetup {
   /** A configuration newer than `config` that was proposed, but not activated, before the server stopped. */
   readonly nextConfig: EnsembleConfig | undefined;
   readonly isObserver: boolean;
+  readonly isStandalone?: boolean;
   readonly knobs: Knobs;
   readonly seed: number;
   readonly startedAt: number;

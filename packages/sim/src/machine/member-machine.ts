@@ -1,14 +1,15 @@
 // Adapts the production ensemble member to the simulator's `Machine` interface.
 
-import { Member, RestoredState } from '@corral/core';
-import type { EnsembleOptions, ReplicaOptions, SnapshotSource } from '@corral/core';
+import { Member, Replica, RestoredState } from '@corral/core';
+import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
 import { encodeText, openAcl, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { dialectOf, hasKeeperExtensions } from '../apache/dialects.ts';
 import { apacheRoles } from '../apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
-import type { ClientConnection, Machine, MachineKind, MachineSetup, Role } from './machine.ts';
+import { EngineMachine, StandaloneMachine } from './engine-machine.ts';
+import type { Machine, MachineKind, MachineSetup, Role } from './machine.ts';
 import { digestOf, superUserId } from './credentials.ts';
 
 /** Server settings that a scenario may override; the others come from knobs or are fixed. */
@@ -27,12 +28,17 @@ export const memberKind: MachineKind = memberKindWith({});
 export const reseededMemberKind: MachineKind = {
   ...memberKind,
   create: (setup) =>
-    new MemberMachine(setup, {}, Math.imul(setup.seed, 0x9e3779b1) ^ (setup.sid << 24) ^ setup.startedAt),
+    setup.isStandalone === true
+      ? standalone(setup)
+      : new MemberMachine(setup, {}, Math.imul(setup.seed, 0x9e3779b1) ^ (setup.sid << 24) ^ setup.startedAt),
 };
 
-class MemberMachine implements Machine {
-  readonly #member: Member;
+function standalone({ sid, seed, startedAt, knobs, host, recovered }: MachineSetup): Machine {
+  const options = replicaOptions(sid, seed, startedAt, knobs);
+  return new StandaloneMachine(new Replica(options, host, recovered.state, recovered.replayed));
+}
 
+class MemberMachine extends EngineMachine<Member> implements Machine {
   constructor(
     { sid, seed, startedAt, knobs, host, recovered, ...setup }: MachineSetup,
     settings: MemberSettings,
@@ -49,70 +55,41 @@ class MemberMachine implements Machine {
     const ensemble = { ...ensembleOptions({ sid, knobs, ...setup }), ...settings, reconfigEnabled };
     if (knobs.sequencesLeft > 0) addWornNode(recovered.state, knobs.sequencesLeft);
     const dialect = dialectOf(knobs, sid);
-    this.#member = new Member(options, ensemble, host, recovered, dialect && apacheRoles(dialect, setup.ghost));
+    super(new Member(options, ensemble, host, recovered, dialect && apacheRoles(dialect, setup.ghost)));
   }
 
-  start(moment: Parameters<Machine['start']>[0]): void {
-    this.#member.step({ kind: 'start', ...moment });
-  }
-  step(input: Parameters<Machine['step']>[0]): void {
-    this.#member.step(input);
-  }
   handOver(moment: Parameters<Machine['start']>[0], restMs: number): void {
-    this.#member.step({ kind: 'handOver', restMs, ...moment });
+    this.engine.step({ kind: 'handOver', restMs, ...moment });
   }
   get role(): Role {
-    const { state } = this.#member.zab;
+    const { state } = this.engine.zab;
     return state === 'leaving' ? 'looking' : state;
   }
   get epoch(): number {
-    return this.#member.zab.local.epochs.current;
+    return this.engine.zab.local.epochs.current;
   }
   get isServing(): boolean {
-    return this.#member.zab.isServing;
+    return this.engine.zab.isServing;
   }
   get isReadOnly(): boolean {
-    return this.#member.zab.isReadOnly;
+    return this.engine.zab.isReadOnly;
   }
   get hasUnloggedTxn(): boolean {
-    return !this.#member.zab.disk.batches.idle;
+    return !this.engine.zab.disk.batches.idle;
   }
   get hasVote(): boolean {
-    return !this.#member.zab.local.isUnknown;
+    return !this.engine.zab.local.isUnknown;
   }
   get electsBy(): Machine['electsBy'] {
-    const { state, local } = this.#member.zab;
+    const { state, local } = this.engine.zab;
     if (state !== 'looking') return undefined;
     return { committed: local.quorums.committed.version, newest: local.quorums.newest.version };
   }
   get applied(): Zxid {
-    return this.#member.applied;
+    return this.engine.applied;
   }
   get logged(): Zxid {
-    return this.#member.zab.local.history.last;
-  }
-  get digest(): bigint {
-    return this.#member.inspect().tree.digest.value;
-  }
-  read(path: string): string | undefined {
-    const { tree } = this.#member.inspect();
-    const node = tree.find(path);
-    return node < 0 ? undefined : String.fromCharCode(...(tree.data(node) ?? []));
-  }
-  get ephemerals(): number {
-    return this.#member.inspect().tree.ephemeralCount;
-  }
-  get sessions(): readonly bigint[] {
-    return [...this.#member.inspect().sessions.values()].map(({ id }) => id);
-  }
-  get connections(): readonly ClientConnection[] {
-    return [...this.#member.inspect().connections.values()];
-  }
-  get cacheSource(): Machine['cacheSource'] {
-    return this.#member.cacheSource;
-  }
-  snapshotSource(): SnapshotSource {
-    return this.#member.snapshotSource();
+    return this.engine.zab.local.history.last;
   }
 }
 

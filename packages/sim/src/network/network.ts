@@ -52,6 +52,7 @@ export class Network {
   readonly #trace: Trace;
   readonly #cuts = new Set<string>();
   readonly #stalls = new Set<string>();
+  readonly #blockedPorts = new Set<string>();
   readonly #narrow = new Map<string, number>();
   readonly windowBytes: number;
   #nextId = 1;
@@ -75,6 +76,15 @@ export class Network {
   restore(from: number, to: number): void {
     this.#cuts.delete(`${from}>${to}`);
     this.pumpAll();
+  }
+
+  /** Drops all traffic of the connections to one port of a server, as a firewall does. */
+  block(server: number, port: NetPort): void {
+    this.#blockedPorts.add(`${server}:${port}`);
+  }
+
+  #isPortBlocked(server: number, port: NetPort): boolean {
+    return this.#blockedPorts.size > 0 && this.#blockedPorts.has(`${server}:${port}`);
   }
 
   /** The receiver stops reading, so the sender's backlog grows. */
@@ -112,6 +122,7 @@ export class Network {
   heal(): void {
     this.#cuts.clear();
     this.#stalls.clear();
+    this.#blockedPorts.clear();
     this.#narrow.clear();
     this.pumpAll();
   }
@@ -160,7 +171,8 @@ export class Network {
   /** Opens a connection. Calls either `end.opened` or `failed`, asynchronously. */
   dial(from: number, to: number, port: NetPort, end: End, failed: (reason: string) => void): void {
     const place = this.places.get(to);
-    const isUnreachable = this.isCut(from, to) || this.isCut(to, from) || place === undefined || place.state === 'off';
+    const isDropped = this.isCut(from, to) || this.isCut(to, from) || this.#isPortBlocked(to, port);
+    const isUnreachable = isDropped || place === undefined || place.state === 'off';
     const delay = isUnreachable ? connectTimeoutMs : this.#scheduler.delay(linkActor(from, to), 'network');
     this.#queue.after(delay, () => {
       this.#trace.number(isUnreachable ? 11 : 12);
@@ -259,6 +271,7 @@ export class Network {
 
   #isBlocked(pipe: Pipe): boolean {
     if (pipe.isBroken) return false;
+    if (this.#isPortBlocked(pipe.connection!.acceptor, pipe.connection!.port)) return true;
     if (pipe.isPaused && pipe.isOpen && !pipe.isEnding) return true;
     if (pipe.waiting > 0 && pipe.isOpen && pipe.heldAt(this.holds) <= pipe.delivered) return true;
     return this.isCut(pipe.from, pipe.to) || (pipe.isOpen && this.isStalled(pipe.from, pipe.to));

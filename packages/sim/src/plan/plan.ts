@@ -20,7 +20,7 @@ export type FaultKind =
       | 'handOver'
       | 'retire'
     )
-  | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow')
+  | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow' | 'blockPort')
   | ('syncFails' | 'ioError' | 'full' | 'stuckDisk' | 'slowDisk' | 'rot')
   | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession')
   | ('start' | 'healNetwork');
@@ -66,6 +66,7 @@ const faultGroups: readonly Group[] = [
   { name: 'edge', kinds: ['crashPoint', 'killPoint', 'ioError'], runs: 40, most: 3, at: learning },
   { name: 'net', kinds: ['cut', 'oneWay', 'isolate', 'isolate', 'reset', 'stall', 'hold'], runs: 85, most: 5 },
   { name: 'narrow', kinds: ['narrow'], runs: 10, most: 2 },
+  { name: 'port', kinds: ['blockPort'], runs: 10, most: 2, least: 1 },
   { name: 'disk', kinds: ['syncFails', 'ioError', 'full', 'stuckDisk'], runs: 35, most: 3 },
   { name: 'slow', kinds: ['slowDisk'], runs: 25, most: 3 },
   { name: 'pause', kinds: ['pause', 'wallClock'], runs: 15, most: 2 },

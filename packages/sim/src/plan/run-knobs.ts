@@ -2,12 +2,13 @@
 // would hide the bugs that appear only without it.
 
 import { drawMixed } from '../apache/dialects.ts';
-import { drawDrill } from '../drills/drills.ts';
+import { drawDrill, shortPlan } from '../drills/drills.ts';
 import { drawFeatures } from '../knobs/features.ts';
 import type { Features } from '../knobs/features.ts';
 import { plainKnobs } from '../knobs/knobs.ts';
 import type { Knobs, Perturbation } from '../knobs/knobs.ts';
 import type { Random } from '../base/random.ts';
+import { drawProcedure, needsOf } from './procedure-knobs.ts';
 
 /** Length of a run. `small`: 100 to 1,200 events. `long`: up to 200,000 events. */
 export type Tier = 'small' | 'long';
@@ -21,6 +22,8 @@ export interface RunKnobs extends Knobs {
   readonly calm: number;
   /** Targeted workload to run first. 1: first epochs; 2: handovers; 3: read caches; 4: races; 0: none. */
   readonly drill: number;
+  /** The operator's procedure to run first, as numbered in the simulator's README; 0: none. */
+  readonly procedure: number;
   /** Number of simple clients, which send one request at a time. */
   readonly clients: number;
   /** Number of model clients, which pipeline requests, use watches and ACLs, and are checked against a tree model. */
@@ -49,6 +52,7 @@ export const plainRunKnobs: RunKnobs = {
   endAt: 0,
   calm: 1,
   drill: 0,
+  procedure: 0,
   clients: 1,
   visitors: 0,
   writer: 0,
@@ -91,11 +95,19 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
     idle: sometimes(25),
     crashServer: 0,
     crashAt: 0,
+    procedure: 0,
     ...mixed,
     ...drawDrill(random.stream('drill'), mixed.apache > 0, tier === 'small'),
   };
+  const procedure = knobs.drill + knobs.apache === 0 ? drawProcedure(random.stream('procedure')) : 0;
+  if (procedure > 0) return withProcedure(knobs, procedure, tier);
   const keeper = random.stream('keeper');
   return { ...knobs, keeper: knobs.visitors > 0 && keeper.chance(20) ? keeper.pick([1, 1, 1, 2]) : 0 };
+}
+
+/** Adapts drawn knobs to a procedure. The rest of a small run is cut short, to offset the procedure's time. */
+export function withProcedure(knobs: RunKnobs, procedure: number, tier: Tier): RunKnobs {
+  return { ...knobs, procedure, ...needsOf(procedure), ...(tier === 'small' && { ...shortPlan, core: 0 }) };
 }
 
 function drawEvents(random: Random, tier: Tier): number {

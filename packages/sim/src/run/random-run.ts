@@ -13,6 +13,8 @@ import { Monitors } from './monitors.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { Agenda, drawPlan, isFault } from '../plan/plan.ts';
 import type { Due, FaultKind } from '../plan/plan.ts';
+import { procedureOf } from '../plan/procedure-knobs.ts';
+import { runProcedure } from '../procedures/procedures.ts';
 import { Random } from '../base/random.ts';
 import { drawRunKnobs } from '../plan/run-knobs.ts';
 import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
@@ -101,6 +103,9 @@ class RandomRun {
     this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));
     this.#monitors = new Monitors(this.#cluster);
     drills.run(this.#cluster);
+    const procedure = procedureOf(this.#knobs);
+    if (procedure !== undefined)
+      drills.quickly(() => runProcedure(procedure, this.#cluster, random.stream('operator')));
     this.#workload = new Workload(this.#cluster, this.#knobs, random.stream('crowd'));
     this.#markEnsemble();
   }

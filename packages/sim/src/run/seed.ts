@@ -6,7 +6,8 @@ import { reseededMemberKind } from '../machine/member-machine.ts';
 import { randomRun } from './random-run.ts';
 import type { RunReport } from './random-run.ts';
 import { Random } from '../base/random.ts';
-import { drawRunKnobs } from '../plan/run-knobs.ts';
+import { conflictOf } from '../plan/procedure-knobs.ts';
+import { drawRunKnobs, withProcedure } from '../plan/run-knobs.ts';
 import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
 
 /** Options of `runSeed`. */
@@ -26,7 +27,7 @@ export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }
     kind: reseededMemberKind,
     seed,
     tier,
-    knobs: (drawn) => force(knobs, drawn),
+    knobs: (drawn) => force(knobs, drawn, tier),
     ...(only && { only: new Set(only) }),
     ...(note && { note }),
   });
@@ -34,12 +35,18 @@ export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }
 
 /** Validates knob overrides (`name=value,...`). Throws a TypeError that names the invalid one. */
 export function checkKnobs(knobs: string): void {
-  force(knobs, drawRunKnobs(new Random(0), 'small'));
+  force(knobs, drawRunKnobs(new Random(0), 'small'), 'small');
 }
 
-function force(knobs: string, drawn: RunKnobs): RunKnobs {
+function force(knobs: string, drawn: RunKnobs, tier: Tier): RunKnobs {
   const names = knobs.split(',').map((part) => part.split('=')[0]);
-  return fitMixed(parseKnobs(knobs, drawn), names);
+  const { procedure } = parseKnobs(knobs, drawn);
+  const isForced = procedure > 0 && names.includes('procedure');
+  const forced = fitMixed(parseKnobs(knobs, isForced ? withProcedure(drawn, procedure, tier) : drawn), names);
+  const conflict = conflictOf(forced);
+  if (conflict === undefined) return forced;
+  if (isForced) throw new TypeError(`procedure ${procedure} cannot run with ${conflict}=${forced[conflict]}`);
+  return { ...forced, procedure: 0 };
 }
 
 /** Summarizes a run as one line of `name=value` fields. */

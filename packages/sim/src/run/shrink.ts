@@ -1,6 +1,7 @@
 // Shrinks a failing run: removes steps, servers and clients, simplifies knobs and ends earlier, as long as the same
 // invariant is violated.
 
+import { needsOf } from '../plan/procedure-knobs.ts';
 import { plainRunKnobs } from '../plan/run-knobs.ts';
 import type { RunKnobs } from '../plan/run-knobs.ts';
 import type { RunReport } from './random-run.ts';
@@ -91,6 +92,7 @@ class Shrinker {
       const value = this.#report.knobs[name];
       // Skip knobs that are at their default or must not change, and never raise `voters` to its default.
       if (value === plain || fixed.has(name) || (name === 'voters' && value < plain)) continue;
+      if (name in needsOf(this.#report.knobs.procedure)) continue;
       this.#isEnough({ ...this.#knobs, [name]: plain }, this.#only);
     }
   }

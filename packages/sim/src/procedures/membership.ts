@@ -1,0 +1,107 @@
+// Grows and shrinks an ensemble, and replaces its disks, while a client writes.
+
+import { zxidZero } from '@corral/protocol';
+import { SimClient } from '../clients/clients.ts';
+import type { Reconfig } from '../clients/clients.ts';
+import { changeMembers } from '../clients/reconfigurations.ts';
+import { memberOf } from '../cluster/cluster.ts';
+import type { SimNode } from '../cluster/node.ts';
+import type { Operator } from './operator.ts';
+
+const administratorId = 219;
+const attemptsMax = 5;
+
+/** Adds voters and removes them again by editing zoo.cfg. One at a time, so that old and new quorums intersect. */
+export function editMembers(operator: Operator): void {
+  const { cluster, random, servers } = operator;
+  const spare = [...cluster.nodes.values()].filter((node) => !servers.includes(node));
+  operator.write(3);
+  for (const node of spare.slice(0, random.pick([1, 1, 1, 2]))) {
+    operator.provision(node);
+    rollOut(operator, [...operator.servers, node]);
+  }
+  while (operator.servers.length > servers.length) rollOut(operator, operator.servers.slice(0, -1));
+  for (const { sid } of spare) cluster.decommission(sid);
+}
+
+/** Lists the voters `next` in every zoo.cfg, with a rolling restart. */
+function rollOut(operator: Operator, next: SimNode[]): void {
+  const { cluster, random, servers } = operator;
+  const { ghost } = cluster.auditor;
+  const sids = next.map(({ sid }) => sid);
+  const config = { version: zxidZero, members: new Map(sids.map((sid) => [sid, memberOf(sid, 'participant')])) };
+  const added = next.filter((node) => !servers.includes(node));
+  const staying = random.shuffle(next.filter((node) => servers.includes(node)));
+  ghost.editedVoters = sids;
+  for (const node of servers) if (!next.includes(node)) node.kill('removed by the operator');
+  for (const { sid } of added) cluster.manualConfigs.set(sid, config);
+  operator.servers = next;
+  const unlucky = random.pick(next);
+  for (const node of random.chance(70) ? [...added, ...staying] : [...staying, ...added]) {
+    cluster.note(`the operator restarts ${node.name} with the voters ${sids.join(', ')}`);
+    cluster.manualConfigs.set(node.sid, config);
+    node.kill();
+    node.start();
+    if (node === unlucky) {
+      operator.startWriting(2);
+      operator.disturb();
+    }
+    cluster.runUntil(() => node.process?.machine?.isServing === true, cluster.knobs.syncLimitMs);
+  }
+  operator.expectService('editing the voters');
+  ghost.setVoters(sids);
+}
+
+/** Starts an empty server, adds it as a voter, and removes any voter. */
+export function reconfigure(operator: Operator): void {
+  const { cluster, random, servers } = operator;
+  const added = cluster.node(servers.length + 1);
+  operator.write(3);
+  operator.provision(added);
+  operator.servers = [...servers, added];
+  added.start();
+  operator.disturb();
+  operator.expectService('starting a new server');
+  request(operator, changeMembers([[added.sid, 'participant']], []), () => cluster.voters.includes(added.sid));
+  const removed = random.pick(cluster.voters);
+  operator.servers = operator.servers.filter(({ sid }) => sid !== removed);
+  request(operator, changeMembers([], [removed]), () => !cluster.voters.includes(removed));
+  cluster.node(removed).kill('removed by the operator');
+  operator.write(1);
+}
+
+/** Repeats a reconfig until it is committed. Faults hit the first attempt. */
+function request(operator: Operator, change: Reconfig, isCommitted: () => boolean): void {
+  const { cluster, servers } = operator;
+  const sids = servers.map(({ sid }) => sid);
+  const administrator = new SimClient(cluster, administratorId, sids, 40 * cluster.knobs.tickMs);
+  administrator.start();
+  operator.startWriting(2);
+  for (let attempt = 0; attempt < attemptsMax && !isCommitted(); attempt++) {
+    if (administrator.isIdle) administrator.submit(change);
+    if (attempt === 0) operator.disturb();
+    cluster.heal();
+    for (const { process } of cluster.nodes.values()) process?.releaseDisk();
+    cluster.startAll();
+    cluster.runUntil(() => administrator.isIdle, cluster.knobs.initLimitMs);
+    operator.expectService('a reconfig');
+  }
+  administrator.stop();
+  if (!isCommitted())
+    cluster.auditor.ghost.fail(63, 'procedure', `a valid reconfig is not committed after ${attemptsMax} attempts`);
+}
+
+/** Replaces the disks of some members, or of all, each after the previous one serves again. */
+export function replaceDisks(operator: Operator): void {
+  const { random, servers } = operator;
+  operator.write(4);
+  for (const node of random.shuffle(servers).slice(random.below(servers.length))) {
+    operator.startWriting(2);
+    operator.cluster.run(random.below(30));
+    node.wipe();
+    node.start();
+    operator.disturb();
+    operator.expectService('replacing a disk');
+    node.hasInjectedDamage = false;
+  }
+}

@@ -1,0 +1,24 @@
+// Some random runs begin with one of the guide's procedures, with faults in its middle.
+
+import type { Random } from '../base/random.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { ProcedureName } from '../plan/procedure-knobs.ts';
+import { editMembers, reconfigure, replaceDisks } from './membership.ts';
+import { Operator } from './operator.ts';
+import { restoreBackup, restoreFiles } from './restore.ts';
+import { growStandalone } from './standalone.ts';
+
+const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> = {
+  growStandalone,
+  editMembers,
+  reconfigure,
+  replaceDisks,
+  restoreFiles,
+  restoreBackup,
+};
+
+export function runProcedure(name: ProcedureName, cluster: Cluster, random: Random): void {
+  procedures[name](new Operator(cluster, random));
+  cluster.auditor.ghost.markIfKnown(`procedure ${name}`);
+  cluster.note(`the procedure ${name} is over`);
+}

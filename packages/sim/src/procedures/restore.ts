@@ -1,0 +1,107 @@
+// Restores all members to an earlier state.
+
+import { PlainFiles, recover, snapshotFileName, snapshotOf, writeTxnPayload } from '@corral/core';
+import { JuteWriter, epochOf, zxidOf } from '@corral/protocol';
+import type { SessionId } from '@corral/protocol';
+import { dataDir, historyDirs } from '../base/addresses.ts';
+import { hashBytes } from '../base/trace.ts';
+import type { SimDisk } from '../disk/disk.ts';
+import type { Operator } from './operator.ts';
+
+type Backup = ReadonlyMap<string, Uint8Array>;
+
+/** The epochs that `corral backup restore` skips. */
+const epochMargin = 1000;
+
+const historyFiles = (disk: SimDisk): string[] =>
+  disk.list(dataDir).flatMap((name) => (/^(snapshot|log)\.\w+$/.test(name) ? `${dataDir}/${name}` : []));
+
+/** As scripts written for ZooKeeper do: replaces `snapshot.*` and `log.*` by one older copy, and leaves the rest. */
+export function restoreFiles(operator: Operator): void {
+  const { cluster, random, servers } = operator;
+  const { auditor } = cluster;
+  operator.expectService('the first start');
+  operator.write(6);
+  const { disk: source, sid } = random.pick(servers);
+  const backup = new Map(historyFiles(source).map((path) => [path, source.read(path, 0, source.size(path))]));
+  const { history } = auditor.ghost.server(sid);
+  const { last } = history;
+  // A snapshot without its log looks like logs that every member has lost, which needs an operator.
+  if (history.find(last) === undefined) return;
+  moveOnAndStop(operator);
+  auditor.ghost.rollBack(last);
+  for (const { sid, disk } of servers)
+    auditor.restored(sid, () => {
+      for (const path of historyFiles(disk)) disk.remove(path);
+      install(disk, backup);
+    });
+  restart(operator, 'restoring the same snapshots and logs on all members');
+}
+
+/** As `corral backup restore` does: each member gets only a snapshot, in a much later epoch and without sessions. */
+export function restoreBackup(operator: Operator): void {
+  const { cluster, random, servers } = operator;
+  const { auditor, kind, knobs } = cluster;
+  const { ghost } = auditor;
+  operator.write(6);
+  if (cluster.violation !== undefined) return;
+  const files = new PlainFiles(random.pick(servers).disk);
+  const { target: state, lastZxid } = recover(files, { ...historyDirs, readOnly: true }, () =>
+    kind.emptyState(1, knobs),
+  );
+  state.finish();
+  moveOnAndStop(operator);
+  ghost.rollBack(lastZxid);
+  ghost.historyId = 0;
+  // To the checkers, the step to the new epoch is one closeSession for each session, and for the null session.
+  let zxid = lastZxid;
+  for (const [index, clientId] of [...[...state.sessions.values()].map(({ id }) => id), 0n as SessionId].entries()) {
+    zxid = zxidOf(epochOf(lastZxid) + epochMargin, index + 1);
+    const [header, txn] = [{ clientId, cxid: 0, zxid, time: 0 }, { kind: 'closeSession', paths: [] } as const];
+    state.apply(header, txn);
+    const writer = new JuteWriter(64);
+    writeTxnPayload(writer, header, txn, undefined);
+    const payload = writer.toBytes();
+    const hash = hashBytes(payload);
+    ghost.proposals.set(zxid, { zxid, hash, previous: ghost.lastCommitted, configVersion: 0, leader: 0, payload });
+    ghost.commit(zxid, hash);
+  }
+  const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true }, 'file', zxid);
+  const snapshot = new JuteWriter(1024);
+  for (let chunk = source.next(); chunk !== null; chunk = source.next()) snapshot.raw(chunk);
+  const backup = new Map([[`${dataDir}/${snapshotFileName(zxid)}`, snapshot.toBytes()]]);
+  for (const { sid, disk } of servers)
+    auditor.restored(sid, () => {
+      disk.wipe();
+      install(disk, backup);
+    });
+  restart(operator, 'restoring a backup on all members');
+}
+
+/** Commits what the restore will undo, often in a later epoch and in new log files. */
+function moveOnAndStop(operator: Operator): void {
+  for (const node of operator.servers) if (operator.random.chance(50)) node.kill();
+  operator.write(6);
+  operator.stopAll();
+}
+
+function install(disk: SimDisk, backup: Backup): void {
+  for (const [path, bytes] of backup) {
+    disk.create(path);
+    disk.write(path, 0, bytes);
+    disk.sync(path);
+  }
+  disk.syncDir(dataDir);
+}
+
+function restart(operator: Operator, step: string): void {
+  const { cluster, random, servers } = operator;
+  cluster.note(`the operator starts the servers after ${step}`);
+  for (const node of random.shuffle(servers)) {
+    cluster.run(random.pick([0, 0, cluster.knobs.tickMs]));
+    node.start();
+  }
+  operator.startWriting(2);
+  operator.disturb();
+  operator.expectService(step);
+}
