@@ -113,7 +113,7 @@ export {
   writeInitialMessage,
   writeNotification,
 } from './quorum/notification.ts';
-export type { Ballot, ElectionState, InitialMessage, Notification } from './quorum/notification.ts';
+export type { Ballot, ElectionState, HistorySummary, InitialMessage, Notification } from './quorum/notification.ts';
 export { formatHostPort } from './quorum/host-port.ts';
 export type { HostPort } from './quorum/host-port.ts';
 export { EnsembleConfigError, formatMember, parseMember } from './quorum/member.ts';

@@ -149,7 +149,7 @@ function start(home: string): Outcome {
     const member = restoreAsMember(config, ensemble, options, logger);
     const place = reconcileMembership(ensemble, config, member.result.target, logger);
     const configs = [place.config, place.nextConfig ?? place.config];
-    const votes = !member.isUnknown && !member.isEmpty;
+    const votes = member.noVote.length === 0;
     const isEnough = configs.every((one) => new QuorumVerifier(one).isQuorum((sid) => sid === place.sid));
     return { kind: 'member', text: '', commitsAlone: votes && isEnough, votes };
   } catch (error) {

@@ -4,6 +4,7 @@
 import type { DeferredSaslStep, DeferredToken, EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
+import type { Aside } from '../log/set-aside.ts';
 import type { Tuning } from './options.ts';
 import type { Probe } from './probe.ts';
 
@@ -112,13 +113,17 @@ export interface EnsembleHost extends Host {
   writeEpoch(op: DiskOp, file: EpochFile, value: number): void;
   /** Durably replaces the roster file, which lists the members that run Corral and holds the session password key. */
   writeRoster(op: DiskOp, text: string): void;
-  /** Removes the transactions after `zxid` from the disk, with `truncateHistory`. */
-  truncate(op: DiskOp, zxid: Zxid): void;
+  /** Records that this server must start without a vote. The next write of currentEpoch clears the mark. */
+  markNoVote(op: DiskOp): void;
+  /** Records the present snapshots and logs as the whole history, so that a start misses no other file. */
+  acceptHistory(op: DiskOp): void;
+  /** Removes the transactions after `zxid` from the disk. With `aside`, the old history is kept there. */
+  truncate(op: DiskOp, zxid: Zxid, aside: Aside | undefined): void;
   /**
    * Writes a snapshot that replaces the history, then removes the old files with `retireHistory`. If `aside` is set,
    * they are moved into that subdirectory instead.
    */
-  installSnapshot(op: DiskOp, source: SnapshotSource, aside: string | undefined): void;
+  installSnapshot(op: DiskOp, source: SnapshotSource, aside: Aside | undefined): void;
   /** Recovers the state from disk. The result is in the last target that `makeTarget` returned. */
   reload(op: DiskOp, makeTarget: () => RecoveryTarget): void;
   /** Stores the proposed (`next`) or the `active` configuration. */

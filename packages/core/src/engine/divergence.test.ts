@@ -91,9 +91,9 @@ describe('a member whose tree differs from its leader', () => {
     cluster.settleUntil(() => mismatches(odd) === 1);
     for (const node of [leader, other, odd]) node.isDiskHeld = true;
     cluster.pass(tickMs);
-    expect(odd.zab.local.isUnknown).toBe(false);
+    expect(odd.zab.local.vote.isHeld).toBe(true);
     cluster.pass(6 * tickMs);
-    expect(odd.zab.local.isUnknown).toBe(true);
+    expect(odd.zab.local.vote.reason).toBe('differs');
   });
 
   test('keeps its old files for diagnosis', () => {
@@ -112,11 +112,11 @@ describe('a member whose tree differs from its leader', () => {
     corrupt(odd);
     // The leader stops just as the mismatch is found. The diverged member gets no snapshot, and must not lead.
     client.submit('create', { path: '/b', data: null, acl: open, flags: 0 });
-    cluster.settleUntil(() => odd.zab.local.isUnknown);
+    cluster.settleUntil(() => !odd.zab.local.vote.isHeld);
     leader.stop();
     good.stop();
     cluster.pass(20 * tickMs);
-    expect([odd.zab.state, odd.zab.local.isUnknown]).toEqual(['looking', true]);
+    expect([odd.zab.state, odd.zab.local.vote.reason]).toEqual(['looking', 'differs']);
     good.restart();
     cluster.pass(40 * tickMs);
     expect(cluster.leader).toBe(undefined);

@@ -80,7 +80,7 @@ describe('an old member that returns to an ensemble recreated by a majority', ()
     cluster.pass(200 * tickMs);
     expect(recreated.map((node) => node.zab.isServing)).toEqual([true, true]);
     expect([old.zab.isServing, old.member.pipeline.ctx.tree.find('/old1') >= 0]).toEqual([false, true]);
-    expect(old.zab.local.isUnknown).toBe(true);
+    expect(old.zab.local.vote.reason).toBe('foreignHistory');
     expect([...files.keys()].filter((name) => !old.files.content.has(name))).toEqual([]);
     expect([...errors(old), ...recreated.flatMap(errors)].join()).toMatch(
       /history id differs.* \(ours \w+, theirs \w+\)/,

@@ -22,9 +22,9 @@ function boot(files: MemoryFiles, digestEnabled = true) {
   const aside = { maySetAside: false, asideName: 'aside', settingAside: () => undefined };
   const options = { snapDir: dir, logDir: dir, initializeFile: `${dir}/initialize`, digestEnabled, ...aside };
   try {
-    const { epochs, isUnknown, result, state } = bootMember(files, options, () => new RestoredState(plainOptions));
+    const { epochs, noVote, result, state } = bootMember(files, options, () => new RestoredState(plainOptions));
     const knows = [epochs.accepted, epochs.current, result.lastZxid, state.tree.digest.value, state.sessions.size];
-    return { votes: !isUnknown, knows, log: result.notes.join('\n') };
+    return { votes: noVote.length === 0, knows, log: result.notes.join('\n') };
   } catch (error) {
     if (!(error instanceof RecoveryRefused)) throw error;
     return { votes: false, log: `${error.facts.file} ${error.message}` };

@@ -15,7 +15,6 @@ import { Engine } from './engine.ts';
 import { isEnsembleInput } from '../contract/effects.ts';
 import type { EnsembleHost, Entry, Input, Moment, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import { appendRawRecord, appendRecord } from '../log/log-codec.ts';
-import { SnapshotReader } from '../log/snapshot-reader.ts';
 import { readTxnPayload } from '../log/txn-codec.ts';
 import { moveData } from '../log/txn-views.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
@@ -40,6 +39,8 @@ import type {
   Ordering,
   RestoredHistory,
 } from '../zab/zab.ts';
+import type { NoVoteReason } from '../zab/vote-right.ts';
+import { incomingSnapshot } from './incoming-snapshot.ts';
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {
@@ -47,10 +48,8 @@ export interface Recovered {
   readonly replayed: number;
   readonly epochs: Epochs;
   readonly roster?: RosterRecord;
-  /** True if the server may have lost acknowledged state, and must not vote until it is synchronized. */
-  readonly isUnknown: boolean;
-  /** The restored state may be wrong: it is not served, and a leader's snapshot replaces it. Implies `isUnknown`. */
-  readonly isSuspect?: boolean;
+  /** Why the server must not vote; empty if it may. */
+  readonly noVote: readonly NoVoteReason[];
   /** True if there is no snapshot on disk. */
   readonly isEmpty: boolean;
 }
@@ -194,6 +193,10 @@ export class Member extends Engine implements Application {
     return this.state.tree.lastZxid;
   }
 
+  get digest(): number {
+    return Number(BigInt.asIntN(32, this.state.tree.digest.value));
+  }
+
   hasChangesBetween(after: Zxid, before: Zxid): boolean {
     return this.state.hasChangesBetween(after, before);
   }
@@ -313,28 +316,10 @@ export class Member extends Engine implements Application {
   }
 
   receiveSnapshot(): IncomingSnapshot {
-    const state = new RestoredState(this.options);
-    const reader = new SnapshotReader(state, 'stream');
-    return {
-      push: (bytes, start, end) => {
-        reader.push(bytes.subarray(start, end));
-        return reader.done ? end - reader.leftover().length : end;
-      },
-      get isComplete() {
-        return reader.done;
-      },
-      get config() {
-        return state.config;
-      },
-      source: (zxid) => {
-        state.snapshotDone({ zxid });
-        return snapshotOf(state, this.options);
-      },
-      adopt: () => {
-        this.#adopt(state);
-        this.#digests.comparableFrom = Infinity;
-      },
-    };
+    return incomingSnapshot(this.options, this.state, (state) => {
+      this.#adopt(state);
+      this.#digests.comparableFrom = Infinity;
+    });
   }
 
   reload(): { makeTarget(): RecoveryTarget; adopt(): RestoredHistory } {

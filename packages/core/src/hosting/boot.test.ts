@@ -42,7 +42,7 @@ const filesWith = (content: Record<string, string>): MemoryFiles => {
 
 test('a member of a new ensemble has a vote, and writes the snapshot that its log is added to', () => {
   const files = filesWith({ initialize: '' });
-  expect(startMember(files)).toMatchObject({ isNew: true, isUnknown: false, isEmpty: false });
+  expect(startMember(files)).toMatchObject({ isNew: true, noVote: [], isEmpty: false });
   expect(files.list(dir).sort()).toEqual([
     'acceptedEpoch',
     'acceptedEpoch.copy',
@@ -50,20 +50,25 @@ test('a member of a new ensemble has a vote, and writes the snapshot that its lo
     'currentEpoch.copy',
     'snapshot.0',
   ]);
-  expect(startMember(files)).toMatchObject({ isNew: false, isUnknown: false, isEmpty: false });
+  expect(startMember(files)).toMatchObject({ isNew: false, noVote: [], isEmpty: false });
 });
 
 test('an empty member of any other ensemble has no vote, and waits for the snapshot of a leader', () => {
   const files = filesWith({});
-  expect(startMember(files)).toMatchObject({ isNew: false, isUnknown: true, isEmpty: true });
+  expect(startMember(files)).toMatchObject({ isNew: false, noVote: ['empty'], isEmpty: true });
   expect(files.list(dir)).toEqual([]);
 });
 
 test('a member declared new after accepting an epoch keeps that epoch, and still needs a snapshot', () => {
   const files = filesWith({ initialize: '', acceptedEpoch: '3' });
-  expect(startMember(files)).toMatchObject({ isNew: true, isUnknown: true, isEmpty: false, epochs: { accepted: 3 } });
+  expect(startMember(files)).toMatchObject({
+    isNew: true,
+    noVote: ['lostEpoch'],
+    isEmpty: false,
+    epochs: { accepted: 3 },
+  });
   expect(files.list(dir).sort()).toEqual(['acceptedEpoch', 'acceptedEpoch.copy', 'snapshot.0']);
-  expect(startMember(files)).toMatchObject({ isNew: false, isUnknown: true, epochs: { accepted: 3 } });
+  expect(startMember(files)).toMatchObject({ isNew: false, noVote: ['lostEpoch'], epochs: { accepted: 3 } });
 });
 
 test('a standalone server gives the data of a member a new history id, and refuses data that was set aside', () => {

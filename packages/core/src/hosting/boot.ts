@@ -1,6 +1,7 @@
 // Startup on a data directory: recover the state, let the host build an engine from it, and, on a new server, write the
 // initial snapshot before serving.
 
+import { formatZxid } from '@corral/protocol';
 import type { SnapshotSource } from '../contract/effects.ts';
 import { historyIdFile, readHistoryIdFile, removeEpochCopies, writeEpochFile } from '../log/epoch-files.ts';
 import type { Files } from '../log/files.ts';
@@ -13,6 +14,7 @@ import type { MemberRecovery } from '../log/restore-member.ts';
 import { isSetAside } from '../log/set-aside.ts';
 import type { Recovered } from '../engine/member.ts';
 import type { RestoredState } from '../state/restored-state.ts';
+import type { NoVoteReason } from '../zab/vote-right.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot } from './atomic-file.ts';
@@ -60,16 +62,23 @@ export function bootMember(files: Files, options: MemberBoot, makeState: () => R
   const { roster, notes } = restoreRoster(files, snapDir);
   notes.push(...epochs.notes);
   if (result.replayed > 0 && epochs.current > 0) notes.push(...absentFiles(files, snapDir));
-  const noVote = 'this server has no vote until a leader has sent it a snapshot. To accept its data as it is,';
-  const { missingFile } = result;
-  const hasDiverged = digestEnabled && result.target.hasDiverged;
-  if (missingFile === undefined) recordHistory(files, options);
-  else notes.push(`${missingFile} is missing or empty: ${noVote} delete ${snapDir}/${newestLogFile} and restart it`);
-  if (hasDiverged)
-    notes.push(`the tree does not match the last digest in the log: ${noVote} use corral doctor --restore-vote`);
-  const isSuspect = hasDiverged || missingFile !== undefined;
-  return restored(result, { roster, notes }, { epochs, isUnknown: epochs.isUnknown || isSuspect, isSuspect, isEmpty });
+  const noVote: NoVoteReason[] = epochs.isLost ? ['lostEpoch'] : [];
+  if (epochs.current < 0) noVote.push('setAside');
+  if (isEmpty) noVote.push('empty');
+  const suspend = (reason: NoVoteReason, cause: string, or = ''): void => {
+    noVote.push(reason);
+    notes.push(`${cause}: this server has no vote until a leader has sent it a snapshot${or}`);
+  };
+  if (result.missingFile === undefined) recordHistory(files, options);
+  else if (result.isOlderCopy) suspend('rolledBack', olderCopy(result), ', or all voters have the same history');
+  else suspend('unverified', `${result.missingFile} is listed in ${snapDir}/${newestLogFile}, but missing or empty`);
+  if (digestEnabled && result.target.hasDiverged)
+    suspend('unverified', 'the tree does not match the last digest in the log');
+  return restored(result, { roster, notes }, { epochs, noVote, isEmpty });
 }
+
+const olderCopy = ({ lastZxid, missingFile }: RecoveryResult<unknown>): string =>
+  `the history is intact up to ${formatZxid(lastZxid)}, but older than recorded (${missingFile} is missing)`;
 
 /** Warns if exactly one of Corral's own metadata files is missing. After Apache used the directory, several are. */
 function absentFiles(files: Files, dir: string): string[] {
@@ -93,18 +102,19 @@ export function bootStandalone(files: Files, options: StandaloneBoot, makeState:
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
   const roster = restoreRoster(files, snapDir, options.newKey);
   removeEpochCopies(files, snapDir);
-  if (result.missingFile === undefined) recordHistory(files, options);
+  if (result.isOlderCopy) roster.notes.push(`${olderCopy(result)}: it is served as a restored backup`);
+  if (result.missingFile === undefined || result.isOlderCopy) recordHistory(files, options);
   else
     roster.notes.push(
       `${result.missingFile} is missing or empty: its transactions may be lost. Put it back, or restore a backup`,
     );
-  return restored(result, roster, { epochs: { accepted: 0, current: 0 }, isUnknown: false, isEmpty: false });
+  return restored(result, roster, { epochs: { accepted: 0, current: 0 }, noVote: [], isEmpty: false });
 }
 
 function restored(
   result: RecoveryResult<RestoredState>,
   { roster, notes }: ReturnType<typeof restoreRoster>,
-  standing: Pick<Recovered, 'epochs' | 'isUnknown' | 'isSuspect' | 'isEmpty'>,
+  standing: Pick<Recovered, 'epochs' | 'noVote' | 'isEmpty'>,
 ): Restored {
   const { target: state, replayed } = result;
   state.finish();

@@ -6,12 +6,14 @@ import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
-import { copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
+import { copyMarks, copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
 import { newestLogFile, recordHistory } from '../log/newest-log.ts';
 import { recover } from '../log/recovery.ts';
 import { retireHistory } from '../log/retire-history.ts';
+import { keepAside } from '../log/set-aside.ts';
+import type { Aside } from '../log/set-aside.ts';
 import { truncateHistory } from '../log/truncate.ts';
 import { Lane } from './lane.ts';
 import type { Done } from './lane.ts';
@@ -140,12 +142,25 @@ export class Disk {
     this.#do(op, this.inTurn(this.#writeMetadata(rosterFile, encodeText(text))), done);
   }
 
+  markNoVote(op: DiskOp, done: Done<StoredFile>): void {
+    this.#do(op, this.#writeMetadata(copyOf('currentEpoch'), encodeText(copyMarks.noVote)), done);
+  }
+
+  acceptHistory(op: DiskOp, done: Done): void {
+    this.#rewrite(
+      op,
+      Infinity,
+      this.#withLogClosed(() => undefined),
+      done,
+    );
+  }
+
   /** Removes the transactions after `zxid`. */
-  truncate(op: DiskOp, zxid: Zxid, done: Done): void {
+  truncate(op: DiskOp, zxid: Zxid, done: Done, aside?: Aside): void {
     this.#rewrite(
       op,
       zxid,
-      this.#withLogClosed(() => truncateHistory(this.storage.files, this.dirs, zxid)),
+      this.#withLogClosed(() => truncateHistory(this.storage.files, this.dirs, zxid, aside)),
       done,
     );
   }
@@ -201,16 +216,20 @@ export class Disk {
   }
 
   /** Replaces the history by a snapshot. The old files are deleted, or moved to the directory `aside`. */
-  install(op: DiskOp, source: SnapshotSource, aside: string | undefined, done: Done<StoredFile>): void {
+  install(op: DiskOp, source: SnapshotSource, aside: Aside | undefined, done: Done<StoredFile>): void {
     // Pending snapshots older than `source` may finish, unless the old files are being moved to `aside`.
     this.#rewrite(op, aside === undefined ? source.zxid - 1 : -Infinity, this.#install(source, aside), done);
   }
 
   /** The snapshot is durable before any file that it replaces is removed. */
-  *#install(source: SnapshotSource, aside: string | undefined): Steps<StoredFile> {
+  *#install(source: SnapshotSource, aside: Aside | undefined): Steps<StoredFile> {
+    if (aside !== undefined) {
+      yield* this.#log.close();
+      yield* this.#blocking(() => keepAside(this.storage.files, this.dirs, aside));
+    }
     const stored = yield* writeSnapshot(this.storage, this.dirs.snapDir, source);
     this.#hasSnapshot = true;
-    yield* this.#withLogClosed(() => retireHistory(this.storage.files, this.dirs, source.zxid, aside));
+    yield* this.#withLogClosed(() => retireHistory(this.storage.files, this.dirs, source.zxid, aside?.isSuspect));
     this.meter?.appended(stored.bytes);
     return stored;
   }

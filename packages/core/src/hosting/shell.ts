@@ -13,6 +13,7 @@ import type {
   RecoveryTarget,
   SnapshotSource,
 } from '../contract/effects.ts';
+import type { Aside } from '../log/set-aside.ts';
 import { invariant } from '../base/invariant.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import type { Probe } from '../contract/probe.ts';
@@ -125,15 +126,24 @@ export class Shell implements EnsembleHost {
     this.disk.writeRoster(op, text, this.#answer(op));
   }
 
-  truncate(op: DiskOp, zxid: Zxid): void {
+  markNoVote(op: DiskOp): void {
+    this.disk.markNoVote(op, this.#answer(op));
+  }
+
+  acceptHistory(op: DiskOp): void {
+    this.disk.acceptHistory(op, this.#answer(op));
+  }
+
+  truncate(op: DiskOp, zxid: Zxid, aside: Aside | undefined): void {
     this.disk.truncate(
       op,
       zxid,
       this.#answer(op, () => this.probe.truncated?.(zxid)),
+      aside,
     );
   }
 
-  installSnapshot(op: DiskOp, source: SnapshotSource, aside: string | undefined): void {
+  installSnapshot(op: DiskOp, source: SnapshotSource, aside: Aside | undefined): void {
     this.disk.install(op, source, aside, this.#answer(op, this.#storing('installed')));
   }
 

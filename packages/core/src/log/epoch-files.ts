@@ -22,7 +22,7 @@ export const epochFiles: readonly string[] = [
 ];
 
 /** Markers stored in currentEpoch.copy instead of a number. The next write of currentEpoch clears them. */
-const copyMarks = { creating: 'creating', noVote: 'no vote' } as const;
+export const copyMarks = { creating: 'creating', noVote: 'no vote' } as const;
 
 /**
  * Values of currentEpoch until a leader has replaced a damaged history (set-aside.ts). They are negative, so that an
@@ -34,8 +34,8 @@ export interface EpochNumbers {
   readonly accepted: number;
   /** The value of currentEpoch. Negative if damaged snapshots and logs were moved aside (see `epochMarks`). */
   readonly current: number;
-  /** This server may have lost acknowledged state, or never finished its first synchronization, so it must not vote. */
-  readonly isUnknown: boolean;
+  /** An epoch file is or was missing or stale, or the first synchronization never finished. */
+  readonly isLost: boolean;
   /** Id of the ensemble's transaction history. 0 if this server has no data, or no leader has sent the id. */
   readonly historyId: number;
   /** Log messages: one for each epoch file that was missing or stale. */
@@ -111,7 +111,7 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
   const accepted = Math.max(acceptedFile ?? least, acceptedCopy ?? 0);
   if (accepted < least) throw contradiction(dir, accepted, current, inLog);
   const loss = isNew ? undefined : lossIn(found, least);
-  const isUnknown = isEmpty || current < 0 || loss !== undefined;
+  const isLost = loss !== undefined;
   const notes =
     loss === undefined ? [] : [`${dir}/${loss}: this server has no vote until a leader has synchronized it`];
 
@@ -125,13 +125,14 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
     if (acceptedFile !== accepted || acceptedCopy !== accepted) writeEpochFile(files, dir, 'acceptedEpoch', accepted);
     if (acceptedFile !== accepted && acceptedCopy === accepted)
       notes.push(`${dir}/acceptedEpoch was ${acceptedFile ?? 'missing'}: epoch ${accepted} is restored from its copy`);
-    if (!isUnknown && found.currentCopy !== current) writeCopy(files, dir, 'currentEpoch', current);
+    if (!isEmpty && !isLost && current >= 0 && found.currentCopy !== current)
+      writeCopy(files, dir, 'currentEpoch', current);
   } else if (!isEmpty) {
     writeCopy(files, dir, 'currentEpoch', copyMarks.creating);
     writeEpochFile(files, dir, 'acceptedEpoch', accepted);
     writeEpochFile(files, dir, 'currentEpoch', current);
   }
-  return { accepted, current, isUnknown, notes, historyId: isEmpty ? 0 : readHistoryIdFile(files, dir) };
+  return { accepted, current, isLost, notes, historyId: isEmpty ? 0 : readHistoryIdFile(files, dir) };
 }
 
 type Found = Readonly<Record<`${'accepted' | 'current'}${'File' | 'Copy'}`, number | undefined>> & {
@@ -159,7 +160,9 @@ function lossIn(
   if (acceptedFile === undefined && (acceptedCopy ?? -1) < least)
     return 'acceptedEpoch is missing, and has no valid copy';
   if (currentFile < (currentCopy ?? 0)) return `currentEpoch is stale (${currentFile}, its copy has ${currentCopy})`;
-  return mark === copyMarks.noVote ? `${copyOf('currentEpoch')} records the loss of an epoch file` : undefined;
+  return mark === copyMarks.noVote
+    ? `${copyOf('currentEpoch')} records a lost epoch file or an unfinished synchronization`
+    : undefined;
 }
 
 const contradiction = (dir: string, accepted: number, current: number, inLog: number): RecoveryRefused =>

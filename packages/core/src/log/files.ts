@@ -22,6 +22,8 @@ export interface Files {
   truncate(path: string, size: number): void;
   /** Renames and makes both directory entries durable. */
   rename(from: string, to: string): void;
+  /** Durably gives a file a second name, without copying it where the file system allows. */
+  link?(from: string, to: string): void;
   /** Creates a directory with its parents when missing, durably. */
   makeDir(dir: string): void;
   /** Deletes a file, durably. */

@@ -42,16 +42,14 @@ export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): v
 export const newerSnapshot = (files: Files, dirs: HistoryDirs, loaded: Zxid): NamedFile | undefined =>
   snapshotsIn(listedPaths(files, dirs).map(nameOf)).find(({ zxid }) => zxid > loaded);
 
-/** Finds a log named in `newestLog` that is not `present` and may have held transactions after snapshot `loaded`. */
-export function missingLog(
-  files: Files,
-  dirs: HistoryDirs,
-  loaded: Zxid,
-  present: readonly NamedFile[],
-): NamedFile | undefined {
+export const listedLogs = (files: Files, dirs: HistoryDirs): NamedFile[] =>
+  logFilesIn(listedPaths(files, dirs).map(nameOf));
+
+/** The logs named in `newestLog` that are not `present` and may have held transactions after snapshot `loaded`. */
+export function missingLogs(files: Files, dirs: HistoryDirs, loaded: Zxid, present: readonly NamedFile[]): NamedFile[] {
   const names = new Set(present.map(({ name }) => name));
   const all = logFilesIn([...new Set([...listedPaths(files, dirs).map(nameOf), ...names])]);
-  return logsAfter(all, (loaded + 1) as Zxid).find(({ name }) => !names.has(name));
+  return logsAfter(all, (loaded + 1) as Zxid).filter(({ name }) => !names.has(name));
 }
 
 /** Call before deleting logs on purpose, so that a start after a crash does not report them as lost. */
@@ -85,18 +83,19 @@ export function listedPaths(files: Files, dirs: HistoryDirs): string[] {
 }
 
 /**
- * Throws RecoveryRefused if the newest listed log starts after `last` and is missing, with no later log in its place.
+ * Returns a refusal if the newest listed log starts after `last` and is missing, with no later log in its place. Throws
+ * one if that log is in another directory.
  */
-export function checkNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): void {
+export function lostNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): RecoveryRefused | undefined {
   const { logDir } = dirs;
   const path = readNewestLog(files, dirs);
   const at = path.lastIndexOf('/');
   const [dir, name] = [path.slice(0, at), path.slice(at + 1)];
   const [expected] = logFilesIn([name]);
-  if (expected === undefined || expected.zxid <= last) return;
+  if (expected === undefined || expected.zxid <= last) return undefined;
   const standsIn = (log: NamedFile): boolean =>
     log.zxid === expected.zxid || (log.zxid > expected.zxid && files.size(`${logDir}/${log.name}`) > logHeaderBytes);
-  if (logFilesIn(files.list(logDir)).some(standsIn)) return;
+  if (logFilesIn(files.list(logDir)).some(standsIn)) return undefined;
   if (dir !== logDir && files.list(dir).includes(name)) {
     throw new RecoveryRefused({
       file: path,
@@ -105,13 +104,13 @@ export function checkNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): voi
       advice: 'set dataLogDir as it was, or move the log files to the new directory',
     });
   }
-  throw new RecoveryRefused({
+  return new RecoveryRefused({
     file: path,
     isDamage: true,
     problem: 'the newest transaction log of this server is gone',
     lostFrom: expected.zxid,
     advice:
       'put the file back, or restore a backup; in an ensemble: empty this directory and let the server fetch its data; ' +
-      `to start without these transactions, delete ${newestLogFiles(files, dirs).join(' and ')}`,
+      `to start without these transactions, as after restoring an older copy, delete ${newestLogFiles(files, dirs).join(' and ')}`,
   });
 }

@@ -2,7 +2,7 @@
 // is truncated and reported. Any other fault refuses the start, with the cause, the possible loss and advice. A refused
 // start changes nothing on disk; a successful one makes every file that it used durable.
 
-import { ProtocolError, counterOf, epochOf, formatZxid, zxidZero } from '@corral/protocol';
+import { ProtocolError, epochOf, formatZxid, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
 import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import type { NamedFile } from './file-names.ts';
@@ -11,7 +11,9 @@ import * as faults from './log-faults.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
-import { checkNewestLog, isNewestLog, missingLog, newerSnapshot } from './newest-log.ts';
+import { MissingFiles, follows } from './missing-files.ts';
+import type { Completeness, CompletenessOptions } from './missing-files.ts';
+import { isNewestLog } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 import { Repairs } from './repairs.ts';
@@ -36,9 +38,7 @@ export interface RecoveryTarget {
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void;
 }
 
-export interface RecoveryOptions {
-  readonly snapDir: string;
-  readonly logDir: string;
+export interface RecoveryOptions extends CompletenessOptions {
   /** Replay a log from nothing when there is no snapshot at all (snapshot.trust.empty). */
   readonly trustEmptySnapshot?: boolean;
   /** For tools: neither repair nor sync any file. */
@@ -47,7 +47,7 @@ export interface RecoveryOptions {
   readonly progress?: (step: { readonly file: string; readonly replayed: number }) => void;
 }
 
-export interface RecoveryResult<T> {
+export interface RecoveryResult<T> extends Completeness {
   readonly target: T;
   /** Zxid of the last recovered transaction; 0 if there is none. */
   readonly lastZxid: Zxid;
@@ -55,8 +55,6 @@ export interface RecoveryResult<T> {
   readonly snapshotFile: string | undefined;
   readonly snapshotZxid: Zxid | undefined;
   readonly replayed: number;
-  /** A file of the history that is missing or empty although the zxids show no gap. Transactions may be lost. */
-  readonly missingFile: string | undefined;
   /** Messages for the operator: skipped snapshots, truncated tails, removed empty files. */
   readonly notes: readonly string[];
 }
@@ -107,10 +105,9 @@ class Recovery<T extends RecoveryTarget> {
     const logs = logFilesIn(this.#files.list(logDir));
     const loaded = this.#loadSnapshot(snapshotsIn(this.#files.list(snapDir)), logs);
     this.#last = loaded.snapshot?.zxid ?? zxidZero;
-    checkNewestLog(this.#files, this.#options, this.#last);
-    const unproven = new Set(loaded.skipped.map((snapshot) => snapshot.zxid));
-    const newer = newerSnapshot(this.#files, this.#options, this.#last);
-    if (newer !== undefined) unproven.add(newer.zxid);
+    const missing = new MissingFiles(this.#files, this.#options, this.#last);
+    const unproven = missing.unread;
+    for (const { zxid } of loaded.skipped) unproven.add(zxid);
     const needed = logsAfter(logs, this.#last);
     needed.forEach((log, index) => {
       const following = needed.slice(index + 1).find((later) => this.#hasRecords(later));
@@ -118,12 +115,12 @@ class Recovery<T extends RecoveryTarget> {
     });
     this.#checkSkipped(loaded, unproven);
     const present = logs.filter((log) => !this.#empty.has(log));
-    const log = missingLog(this.#files, this.#options, loaded.snapshot?.zxid ?? zxidZero, present);
-    const missingFile = newer && unproven.has(newer.zxid) ? `${snapDir}/${newer.name}` : log && `${logDir}/${log.name}`;
+    const { missingFile, isOlderCopy } = missing.check(present, this.#lastInLog);
     this.#retireCoveredLogs(logs, loaded);
     if (this.#options.readOnly !== true) this.#repairs.settle(missingFile === undefined);
     return {
       missingFile,
+      isOlderCopy,
       target: loaded.target,
       lastZxid: this.#last,
       snapshotFile: loaded.snapshot?.name,
@@ -217,7 +214,7 @@ class Recovery<T extends RecoveryTarget> {
     return new LogScanner({ size: files.size(path), read: (offset, length) => files.read(path, offset, length) });
   }
 
-  #replayFile(log: NamedFile, following: NamedFile | undefined, target: T, unproven: Set<Zxid>): void {
+  #replayFile(log: NamedFile, following: NamedFile | undefined, target: T, unproven: Set<number>): void {
     const path = `${this.#options.logDir}/${log.name}`;
     this.#repairs.uses(path);
     const scanner = this.#scan(path);
@@ -335,7 +332,7 @@ class Recovery<T extends RecoveryTarget> {
   }
 
   /** Skipping an unreadable snapshot loses nothing only if the replayed log contains its zxid. */
-  #checkSkipped(loaded: Loaded<T>, unproven: ReadonlySet<Zxid>): void {
+  #checkSkipped(loaded: Loaded<T>, unproven: ReadonlySet<number>): void {
     const missing = loaded.skipped.find((snapshot) => unproven.has(snapshot.zxid));
     if (missing === undefined) return;
     throw this.#damage({
@@ -364,11 +361,6 @@ function decode(path: string, record: LogRecord): TxnRecord {
 }
 
 const leavesOut = (zxid: Zxid, last: number): boolean => epochOf(zxid) === epochOf(last as Zxid) && zxid > last + 1;
-
-/** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */
-function follows(zxid: Zxid, last: Zxid): boolean {
-  return epochOf(zxid) === epochOf(last) ? zxid === last + 1 : counterOf(zxid) === 1;
-}
 
 /** Loads one snapshot. Throws if a checksum does not match. */
 export function readSnapshotInto(

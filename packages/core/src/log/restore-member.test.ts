@@ -99,7 +99,7 @@ describe('a damaged history', () => {
     damageLog();
     const { epochs, isEmpty, result } = start();
     expect({ epochs, isEmpty, last: result.lastZxid }).toMatchObject({
-      epochs: { accepted: 3, current: -1, isUnknown: true },
+      epochs: { accepted: 3, current: -1 },
       isEmpty: true,
       last: 0,
     });
@@ -124,13 +124,13 @@ describe('a damaged history', () => {
   test('includes damaged snapshots and epoch files', () => {
     damage(`${snapDir}/snapshot.100000004`, 40);
     damage(`${snapDir}/snapshot.100000000`, 40);
-    expect(start().epochs).toMatchObject({ accepted: 3, current: -1, isUnknown: true });
+    expect(start().epochs).toMatchObject({ accepted: 3, current: -1 });
   });
 
   test.each([
-    ['acceptedEpoch', 'x', { accepted: 1, current: -1, isUnknown: true }],
-    ['acceptedEpoch', '0', { accepted: 1, current: -1, isUnknown: true }],
-    ['currentEpoch', '', { accepted: 3, current: -1, isUnknown: true }],
+    ['acceptedEpoch', 'x', { accepted: 1, current: -1 }],
+    ['acceptedEpoch', '0', { accepted: 1, current: -1 }],
+    ['currentEpoch', '', { accepted: 3, current: -1 }],
   ])('includes an invalid epoch file (%s: %j), and the highest known epoch is kept', (name, content, epochs) => {
     put(`${snapDir}/${name}`, content);
     expect(start().epochs).toMatchObject(epochs);
@@ -141,17 +141,17 @@ describe('a damaged history', () => {
     damageLog();
     start();
     put(`${snapDir}/${snapshotFileName((3 * epoch) as Zxid)}`, snapshotOf(3 * epoch, ['a']));
-    expect(start()).toMatchObject({ epochs: { accepted: 3, current: -1, isUnknown: true }, isEmpty: false });
+    expect(start()).toMatchObject({ epochs: { accepted: 3, current: -1 }, isEmpty: false });
     expect(reported).toHaveLength(1);
     expect(isSetAside(files, snapDir)).toBe(true);
     put(`${snapDir}/currentEpoch`, '3');
-    expect(start().epochs).toMatchObject({ accepted: 3, current: 3, isUnknown: false });
+    expect(start().epochs).toMatchObject({ accepted: 3, current: 3, isLost: false });
   });
 
   test('does not start a new ensemble, even if the ensemble is declared new', () => {
     damageLog();
-    expect(start({ mayBegin: true })).toMatchObject({ isEmpty: true, epochs: { isUnknown: true } });
-    expect(start({ mayBegin: true })).toMatchObject({ isEmpty: true, epochs: { isUnknown: true } });
+    expect(start({ mayBegin: true })).toMatchObject({ isEmpty: true, epochs: { current: -1 } });
+    expect(start({ mayBegin: true })).toMatchObject({ isEmpty: true, epochs: { current: -1 } });
   });
 
   test('is fully set aside by the next start after a crash at any point, and nothing is deleted', () => {
@@ -173,7 +173,7 @@ describe('a damaged history', () => {
       }
       files.changesLeft = Infinity;
       expect(start(), `crash after change ${change}`).toMatchObject({
-        epochs: { accepted: 3, current: -1, isUnknown: true },
+        epochs: { accepted: 3, current: -1 },
         isEmpty: true,
       });
       const after = new Set(contents());

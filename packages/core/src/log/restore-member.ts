@@ -51,7 +51,7 @@ function restore<T extends RecoveryTarget>(
   options: MemberRecovery,
   makeTarget: () => T,
 ): RestoredMember<T> {
-  const result = recover(files, options, makeTarget);
+  const result = recover(files, { ...options, hasPeers: options.maySetAside }, makeTarget);
   const hasNothing = result.snapshotFile === undefined && result.replayed === 0;
   const isEmpty = hasNothing && (!options.mayBegin || isSetAside(files, options.snapDir));
   const epochs = restoreEpochs(files, options.snapDir, result.lastZxid, isEmpty);

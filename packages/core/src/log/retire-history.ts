@@ -6,19 +6,14 @@ import type { Zxid } from '@corral/protocol';
 import { logFilesIn, newestFirst, snapshotsIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { forgetNewestLog } from './newest-log.ts';
-import { directoriesAside } from './set-aside.ts';
 
-/** Removes the files that the durable snapshot `zxid` replaces, or moves them into the subdirectory `aside`. */
-export function retireHistory(files: Files, dirs: HistoryDirs, zxid: Zxid, aside?: string): void {
+/** Removes the files that the durable snapshot `zxid` replaces. Older snapshots stay, unless they may be wrong. */
+export function retireHistory(files: Files, dirs: HistoryDirs, zxid: Zxid, isSuspect = false): void {
   const { snapDir, logDir } = dirs;
-  const name = aside === undefined ? undefined : directoriesAside(files, dirs, aside);
-  const retire = (dir: string, file: string): void => {
-    if (name === undefined) files.remove(`${dir}/${file}`);
-    else files.rename(`${dir}/${file}`, `${dir}/${name}/${file}`);
-  };
   forgetNewestLog(files, dirs);
   const replaced = snapshotsIn(files.list(snapDir)).filter(
-    (snapshot) => snapshot.zxid > zxid || (name !== undefined && snapshot.zxid < zxid),
+    (snapshot) => snapshot.zxid > zxid || (isSuspect && snapshot.zxid < zxid),
   );
-  for (const file of newestFirst(dirs, replaced, logFilesIn(files.list(logDir)))) retire(file.dir, file.name);
+  for (const file of newestFirst(dirs, replaced, logFilesIn(files.list(logDir))))
+    files.remove(`${file.dir}/${file.name}`);
 }

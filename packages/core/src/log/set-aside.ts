@@ -7,7 +7,7 @@
 import { epochOf } from '@corral/protocol';
 import type { Epoch } from '@corral/protocol';
 import { epochMarks, readEpochCopy, readEpochFile, writeEpochFile } from './epoch-files.ts';
-import { logFilesIn, snapshotsIn } from './file-names.ts';
+import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { forgetNewestLog } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
@@ -50,8 +50,33 @@ function move(files: Files, dirs: HistoryDirs, name: string): void {
   writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isSetAside);
 }
 
+/** Where to keep the history that a TRUNC or SNAP replaces. */
+export interface Aside {
+  readonly name: string;
+  /** The history may be wrong or have gaps. All of its files are kept, and none stays in place. */
+  readonly isSuspect: boolean;
+}
+
+/**
+ * Links the history into a subdirectory on which a server can start. It runs before the first change, so that no crash
+ * loses a file. The second newest snapshot is included in case the newest is unreadable.
+ */
+export function keepAside(files: Files, dirs: HistoryDirs, { name, isSuspect }: Aside): void {
+  const snapshots = snapshotsIn(files.list(dirs.snapDir)).slice(isSuspect ? 0 : -2);
+  const logs = logFilesIn(files.list(dirs.logDir));
+  const free = directoriesAside(files, dirs, name);
+  const keep = (dir: string, file: string): void => {
+    const [from, to] = [`${dir}/${file}`, `${dir}/${free}/${file}`];
+    if (files.link !== undefined) files.link(from, to);
+    else files.writeDurably(to, files.read(from, 0, files.size(from)));
+  };
+  for (const snapshot of snapshots) keep(dirs.snapDir, snapshot.name);
+  for (const log of isSuspect || snapshots.length === 0 ? logs : logsAfter(logs, snapshots[0].zxid))
+    keep(dirs.logDir, log.name);
+}
+
 /** Creates the subdirectory `name` in snapDir and logDir, with a numeric suffix if it is in use. Returns its name. */
-export function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs, name: string): string {
+function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs, name: string): string {
   const isFree = (candidate: string): boolean =>
     files.list(`${snapDir}/${candidate}`).length === 0 && files.list(`${logDir}/${candidate}`).length === 0;
   let free = name;

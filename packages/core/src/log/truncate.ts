@@ -7,6 +7,8 @@ import type { Files, HistoryDirs } from './files.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import { forgetNewestLog } from './newest-log.ts';
+import { keepAside } from './set-aside.ts';
+import type { Aside } from './set-aside.ts';
 
 /** The position at which a log is truncated. */
 interface Cut {
@@ -24,7 +26,7 @@ interface Cut {
  * Does nothing if earlier transactions would be lost too: when there is no snapshot at or before `zxid`, or when a
  * later snapshot, such as one from a leader, is their only copy.
  */
-export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, zxid: Zxid): void {
+export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, zxid: Zxid, aside?: Aside): void {
   const snapshots = snapshotsIn(files.list(snapDir));
   if (!snapshots.some((snapshot) => snapshot.zxid <= zxid)) return;
   const logs = logFilesIn(files.list(logDir));
@@ -32,6 +34,7 @@ export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, 
   const cut = holding && findCut(files, `${logDir}/${holding.name}`, zxid);
   const isExact = cut?.last === zxid || snapshots.some((snapshot) => snapshot.zxid === zxid);
   if (!isExact && snapshots.some((snapshot) => snapshot.zxid > zxid)) return;
+  if (aside !== undefined) keepAside(files, { snapDir, logDir }, aside);
   forgetNewestLog(files, { snapDir, logDir });
   const beyond = newestFirst({ snapDir, logDir }, snapshots, logs).filter((file) => file.zxid > zxid);
   for (const { dir, name } of beyond) files.remove(`${dir}/${name}`);

@@ -40,6 +40,8 @@ export class MemoryCluster {
   readonly nodes = new Map<number, ClusterNode>();
   /** Pairs of servers that do not reach each other, as `a-b`. */
   readonly cuts = new Set<string>();
+  /** Servers whose quorum port refuses connections. */
+  readonly blocked = new Set<number>();
   readonly config: EnsembleConfig;
   readonly ends: End[] = [];
   readonly tasks: (() => void)[] = [];
@@ -73,7 +75,12 @@ export class MemoryCluster {
   }
 
   connect(from: ClusterNode, dial: number, port: PeerPort, to: ClusterNode | undefined): void {
-    if (to === undefined || !to.isUp || this.isCut(from.sid, to.sid)) {
+    if (
+      to === undefined ||
+      !to.isUp ||
+      this.isCut(from.sid, to.sid) ||
+      (port === 'quorum' && this.blocked.has(to.sid))
+    ) {
       from.feed({ kind: 'dialFailed', dial, reason: 'refused' });
       return;
     }
@@ -209,7 +216,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
   replica: Partial<ReplicaOptions> = {};
   ensemble: Partial<EnsembleOptions> = {};
   probe: Probe = {};
-  isUnknown = false;
+  maySetAside = false;
   /** Declares the ensemble new, so that an empty server may vote. */
   mayBegin = false;
 
@@ -245,7 +252,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     const options = { ...plainOptions, tickMs, serverId: this.sid, ...this.replica };
     const ensemble = { ...this.#ensembleOptions(), ...configs.read(this.cluster.config), ...this.ensemble };
     if (this.mayBegin) this.files.writeDurably(initializeFile, new Uint8Array(0));
-    const aside = { maySetAside: false, asideName: 'aside', settingAside: () => undefined };
+    const aside = { maySetAside: this.maySetAside, asideName: 'aside', settingAside: () => undefined };
     const restored = bootMember(this.files, { ...dirs, ...aside, initializeFile }, () => {
       return new RestoredState(options, ensemble.commitLogCount);
     });
@@ -263,8 +270,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
       noted: (event) => event.kind === 'ensemble' && this.notes.push(event),
       observer: this.probe,
     });
-    const isUnknown = restored.isUnknown || this.isUnknown;
-    this.member = new Member(options, ensemble, this.#shell, { ...restored, isUnknown });
+    this.member = new Member(options, ensemble, this.#shell, restored);
     run(secureStart(storage, dir, restored.isNew, this.member, initializeFile), () => undefined);
     isStarting = false;
     this.isUp = true;

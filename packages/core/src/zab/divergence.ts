@@ -29,11 +29,12 @@ export class Divergence {
   /** Voters that reported divergence from this leader, and have not taken its snapshot since. */
   readonly #divergedVoters = new Set<number>();
   /** If set, the next SNAP moves the local snapshots and logs aside for diagnosis instead of deleting them. */
-  mustKeep = false;
+  mustKeep: boolean;
 
   constructor(local: MemberState, node: RoleOwner) {
     this.#local = local;
     this.#node = node;
+    this.mustKeep = local.vote.reason === 'unverified';
   }
 
   /** False if a divergence already made this server resync from a snapshot within the last `againMs`. */
@@ -53,7 +54,7 @@ export class Divergence {
       return false;
     }
     this.#foundAt = now;
-    this.giveUp(leader);
+    this.#giveUp(leader);
     const what = `data differs from leader ${leader} (digest mismatch): this server stops serving and requests a snapshot`;
     this.#local.note('error', `${what}; ${whereKept}. Compare the two before you delete it`, fields);
     return true;
@@ -63,7 +64,7 @@ export class Divergence {
   reported(voter: number): boolean {
     const voters = this.#divergedVoters.add(voter);
     if (!this.#local.quorums.isQuorum((sid) => voters.has(sid))) return false;
-    this.giveUp();
+    this.#giveUp();
     const what = 'data differs from a quorum of voters: this leader steps down, and needs a snapshot to vote again';
     this.#local.note('error', `${what}; ${whereKept}`, { voters: [...voters].join() });
     return true;
@@ -102,16 +103,16 @@ export class Divergence {
   received(from: number, { state, zxid }: Notification): boolean {
     if (from !== this.#leader || state !== 'looking' || zxid !== zxidNone) return false;
     this.#leader = undefined;
-    this.#local.isUnknown = this.mustKeep = false;
-    this.#local.replacement.cause = undefined;
+    this.mustKeep = false;
+    this.#local.vote.restore('leaderDiverged');
     this.#local.note('warn', `former leader ${from} has discarded its diverged data: this server votes again`);
     return true;
   }
 
   /** Marks the local data as wrong: this server neither votes nor serves until a snapshot has replaced it. */
-  giveUp(leader?: number): void {
+  #giveUp(leader?: number): void {
     this.#leader = leader;
-    this.#local.isUnknown = this.mustKeep = true;
-    this.#local.replacement.cause = 'wrong';
+    this.mustKeep = true;
+    this.#local.vote.suspend('differs');
   }
 }

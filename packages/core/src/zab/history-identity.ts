@@ -140,7 +140,7 @@ export class HistoryIdentity {
   }
 
   #giveUpVote(what: string, fields: Readonly<Record<string, string | number>> = {}): void {
-    this.#local.isUnknown = true;
+    this.#local.vote.suspend('foreignHistory');
     this.#log(what, fields);
   }
 

@@ -29,11 +29,8 @@ const backoffResetMs = 10 * 60_000;
 
 /** A pending request for a SNAP. It outlives the leader, because the next one may send the same bad transaction. */
 export class Replacement {
-  /**
-   * Why a SNAP is needed. `stuck`: the local history cannot be continued. `wrong`: the data tree may be wrong, so it is
-   * not served.
-   */
-  cause: 'stuck' | 'wrong' | undefined;
+  /** True if the local history cannot be continued. */
+  isRequested = false;
   /**
    * The target zxid and the leader's epoch of a TRUNC that failed. A snapshot is requested instead, but only within
    * that epoch: an ACKEPOCH that requests one does not count, and a later leader may need it for a quorum.
@@ -42,16 +39,11 @@ export class Replacement {
   #backoffMs = 0;
   #since = -Infinity;
 
-  /** Cancels a snapshot request caused by an unreadable transaction (`stuck`), once this server serves again. */
-  established(): void {
-    if (this.cause === 'stuck') this.cause = undefined;
-  }
-
   /** Requests a snapshot. Returns the backoff in ms, which keeps this server from flooding the leader. */
   ask(now: number): number {
     if (now - this.#since > backoffResetMs) this.#backoffMs = 0;
     this.#since = now;
-    this.cause ??= 'stuck';
+    this.isRequested = true;
     return (this.#backoffMs = Math.min(backoffMaxMs, Math.max(backoffMinMs, this.#backoffMs * 2)));
   }
 }

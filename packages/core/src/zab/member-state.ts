@@ -1,6 +1,7 @@
 // State that all Zab phases of a member share: time, configuration, history and epochs. zab-disk.ts keeps the history
 // and the epochs in step with the disk.
 
+import { zxidZero } from '@corral/protocol';
 import type { RosterRecord, Zxid } from '@corral/protocol';
 import type { EnsembleNote, Host } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
@@ -11,6 +12,8 @@ import { History, Replacement } from './history.ts';
 import { EpochClaims } from './leading/epoch-claims.ts';
 import type { Quorums } from './quorum.ts';
 import { RepeatedNotes } from './throttled-log.ts';
+import { VoteRight } from './vote-right.ts';
+import type { NoVoteReason } from './vote-right.ts';
 import { ZabStats } from './zab-stats.ts';
 import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
 
@@ -21,8 +24,7 @@ export interface ZabStart {
   /** The stored list of members that run Corral, and the key for session passwords (roster.ts). */
   readonly roster?: RosterRecord;
   readonly newKey?: string | undefined;
-  readonly isUnknown: boolean;
-  readonly isSuspect?: boolean;
+  readonly noVote: readonly NoVoteReason[];
   /** True if there is no snapshot on disk yet. */
   readonly isEmpty: boolean;
 }
@@ -38,12 +40,8 @@ export class MemberState {
   /** Monotonic and wall-clock time of the current input. */
   now = 0;
   wall = 0;
-  /**
-   * True if this server may have lost acknowledged state. It counts toward no quorum until a leader has synchronized
-   * it.
-   */
-  isUnknown: boolean;
-  /** Records that the next synchronization must be a SNAP, and why. */
+  readonly vote: VoteRight;
+  /** Records that the next synchronization must be a SNAP. */
   readonly replacement = new Replacement();
   readonly claims: EpochClaims;
   readonly trace: DecisionTrace;
@@ -58,8 +56,7 @@ export class MemberState {
     this.trace = new DecisionTrace(host.probe);
     this.stats = new ZabStats(host.probe);
     this.epochs = { ...start.epochs };
-    invariant(start.isUnknown || start.isSuspect !== true, 'a server with a suspect state has no vote');
-    this.isUnknown = start.isUnknown;
+    this.vote = new VoteRight(start.noVote);
     this.claims = new EpochClaims(options.initLimitMs);
     this.history = new History({ entries: options.commitLogCount, bytes: options.commitLogBytes });
     this.restoreHistory(start.history);
@@ -71,6 +68,11 @@ export class MemberState {
     for (const entry of entries) this.history.append(entry);
   }
 
+  /** True if this server has any history, even a damaged one that was moved aside. */
+  get hasData(): boolean {
+    return this.history.last !== zxidZero || this.epochs.current !== 0;
+  }
+
   get quorums(): Quorums {
     return this.#configuration.quorums;
   }
@@ -80,7 +82,7 @@ export class MemberState {
     const { current } = this.epochs;
     invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });
     invariant(current === this.epochs.accepted, 'currentEpoch must equal acceptedEpoch while clients are served');
-    this.replacement.established();
+    this.replacement.isRequested = false;
     this.stats.established(state, this.now);
   }
 

@@ -1,10 +1,11 @@
 // Zab's disk operations: batched log appends, epoch files, truncation and snapshot installation. The state in memory is
 // updated when an operation completes, even if the role has changed.
 
-import { zxidHex } from '@corral/protocol';
+import { epochOf, formatZxid, zxidHex, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
 import type { DiskOp, EnsembleHost, Entry, EpochFile } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
+import type { Aside } from '../log/set-aside.ts';
 import type { Divergence } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
 import type { MemberState } from './member-state.ts';
@@ -100,7 +101,7 @@ export class ZabDisk {
    * restart would restore it too, and the others may need it for a quorum.
    */
   enterEpoch(epoch: Epoch, then: () => void): void {
-    this.writeEpoch('currentEpoch', epoch, then, () => (this.#local.isUnknown = false));
+    this.writeEpoch('currentEpoch', epoch, then, () => this.#local.vote.restore('synchronized'));
   }
 
   /** Writes an epoch file. Once it is durable, `record` always runs; `then` runs only if the role is unchanged. */
@@ -117,6 +118,16 @@ export class ZabDisk {
       record();
     }, then);
     this.#parts.host.writeEpoch(op, file, value);
+  }
+
+  /** Makes the next start wait for a vote. A server without a snapshot does so anyway. */
+  markNoVote(): void {
+    if (!this.#needsSnapshot) this.#parts.host.markNoVote(this.#ops.start(nothing));
+  }
+
+  /** Makes the next start accept a history that is older than recorded. */
+  acceptHistory(): void {
+    this.#parts.host.acceptHistory(this.#ops.start(nothing));
   }
 
   writeRoster(text: string): void {
@@ -144,7 +155,32 @@ export class ZabDisk {
         if (!mustReload) then();
       },
     );
-    this.#parts.host.truncate(op, zxid);
+    this.#parts.host.truncate(op, zxid, this.#isFromThisLeader(zxid) ? undefined : this.#aside('TRUNC', zxid));
+  }
+
+  /** True if the current leader proposed all transactions after `zxid`, so that it still has them. */
+  #isFromThisLeader(zxid: Zxid): boolean {
+    const { history, epochs } = this.#local;
+    if (zxid >= history.last) return true;
+    // After a restart nothing is known to be committed, and a restored ensemble may have used the epoch again.
+    if (history.committed === zxidZero || zxid < history.base) return false;
+    return epochOf(history.at(history.indexAfter(zxid))!.zxid) === epochs.accepted;
+  }
+
+  /**
+   * Keeps a history that has transactions which the leader lacks. By Zab they are uncommitted, but only if no quorum
+   * has lost data, and this server cannot know that.
+   */
+  #aside(kind: 'TRUNC' | 'SNAP', to: Zxid): Aside {
+    const { last } = this.#local.history;
+    const name = `discarded-${zxidHex(last)}`;
+    const meaning =
+      epochOf(last) === 0
+        ? 'They were committed by a standalone server, and the ensemble does not serve them'
+        : 'After a leader failure they are uncommitted; after a restore or a loss of data they may be the only copy';
+    const what = `${kind} to ${formatZxid(to)} removes transactions up to ${formatZxid(last)} that the leader may lack`;
+    this.#local.note('warn', `${what}: the old history is kept in version-2/${name}. ${meaning}`);
+    return { name, isSuspect: false };
   }
 
   /** Reloads the state from disk, because the tree contains truncated transactions. */
@@ -160,19 +196,28 @@ export class ZabDisk {
   /** Replaces the local state with a leader's snapshot. */
   install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void): void {
     invariant(this.batches.idle, 'a history is not replaced while it is written', { zxid });
-    const { host, divergence } = this.#parts;
-    const { history, replacement } = this.#local;
+    const { host, app, divergence } = this.#parts;
+    const { history, replacement, vote } = this.#local;
     const adopt = (): void => {
       snapshot.adopt();
       history.reset(zxid);
       this.#needsSnapshot = false;
-      replacement.cause = replacement.uncut = undefined;
+      replacement.isRequested = false;
+      replacement.uncut = undefined;
       divergence.replaced();
       this.#parts.replaced();
     };
-    const op = this.#ops.start(adopt, then);
-    const aside = divergence.mustKeep ? `differing-${zxidHex(history.last)}` : undefined;
-    host.installSnapshot(op, snapshot.source(zxid), aside);
+    const source = snapshot.source(zxid);
+    // The tree does not show logged transactions that are not applied yet.
+    const isTailKept =
+      this.#isFromThisLeader(app.applied) || (epochOf(zxid) === epochOf(history.last) && zxid >= history.last);
+    let aside: Aside | undefined;
+    if (divergence.mustKeep) aside = { name: `differing-${zxidHex(history.last)}`, isSuspect: true };
+    else if (history.last !== zxidZero && !(isTailKept && snapshot.supersedesLocal()))
+      aside = this.#aside('SNAP', zxid);
+    // The snapshot erases the signs of a loss, but lacks the outstanding proposals that this server may have acknowledged.
+    if (vote.isTreeSuspect) this.markNoVote();
+    host.installSnapshot(this.#ops.start(adopt, then), source, aside);
   }
 
   /** Writes an empty snapshot if there is none, because recovery refuses a log without a snapshot. */

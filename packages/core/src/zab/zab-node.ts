@@ -78,7 +78,6 @@ export class ZabNode implements RoleOwner {
     });
     const local = (this.local = new MemberState(options, this.configuration, start, host));
     const divergence = new Divergence(local, this);
-    if (start.isSuspect === true) divergence.giveUp();
     this.disk = new ZabDisk({
       host,
       local,
@@ -95,11 +94,10 @@ export class ZabNode implements RoleOwner {
     this.#parts = { local, disk: this.disk, node: this, app, identity, roster: this.roster, divergence };
     this.#backoff = new JoinBackoff(random, options.initLimitMs);
     this.#elector = new Elector({
-      local,
+      ...this.#parts,
       host,
       random,
       nextDial: () => ++this.#dials,
-      durable: () => this.disk.durable,
       received: (from, notification) => this.#receiveNotification(from, notification),
       decided: (vote) => this.#elected(vote),
       progress: () => progressOf(this.#role),
@@ -324,9 +322,9 @@ export class ZabNode implements RoleOwner {
 
   /** When read-only mode begins. A state that may be wrong is never served. */
   get #readOnlyAt(): number {
-    const { options, replacement } = this.local;
+    const { options, vote } = this.local;
     const mayRead = options.readOnlyEnabled && this.#state === 'looking' && !this.#isReadOnly;
-    return mayRead && replacement.cause !== 'wrong' ? this.#lookingSince + readOnlyAfterMs(options.tickMs) : Infinity;
+    return mayRead && !vote.isTreeSuspect ? this.#lookingSince + readOnlyAfterMs(options.tickMs) : Infinity;
   }
 
   flush(): void {

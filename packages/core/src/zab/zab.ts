@@ -55,6 +55,8 @@ export interface IncomingSnapshot {
   readonly config: EnsembleConfig | undefined;
   /** The received state as a snapshot file, named `zxid`. */
   source(zxid: Zxid): SnapshotSource;
+  /** True if the received tree has every change of the local one, or a later change in its place. Call after `source`. */
+  supersedesLocal(): boolean;
   /** Makes the received snapshot the server's state. */
   adopt(): void;
 }
@@ -124,6 +126,8 @@ export interface Application {
   readonly acceptsKeeperWrites?: boolean;
   /** Last zxid applied to the tree. */
   readonly applied: Zxid;
+  /** The low 32 bits of the tree's digest. */
+  readonly digest: number;
   /** Scans the whole tree for a node with an mzxid or pzxid strictly between the two zxids. */
   hasChangesBetween(after: Zxid, before: Zxid): boolean;
   /** Applies the next committed transaction. Returns whether its digest matches; undefined if it is not comparable. */

@@ -126,7 +126,22 @@ export interface Notification extends Ballot {
   readonly version: number;
   /** The sender's committed configuration as unvalidated text; absent before notification format version 2. */
   readonly config: string | undefined;
+  readonly summary?: HistorySummary;
 }
+
+/** The sender's own history. Corral may append it to a LOOKING notification; other readers ignore the extra bytes. */
+export interface HistorySummary {
+  readonly zxid: Zxid;
+  /** The low 32 bits of the tree's digest. */
+  readonly digest: number;
+  readonly currentEpoch: number;
+  /** The sender has no vote, and asks for the receiver's summary. */
+  readonly isWaiting: boolean;
+}
+
+/** "CRH1" */
+const summaryMark = 0x43524831;
+const summaryBytes = 21;
 
 /** The notification format version that Corral sends. */
 export const notificationVersion = 2;
@@ -161,11 +176,18 @@ export function readNotification(message: Uint8Array): Notification {
   }
   const peerEpoch = readUnlessNone(r, readPeerEpoch);
   const version = message.length === middleFormBytes ? 0 : r.int();
-  return { state, leader, zxid, round, peerEpoch, version, config: version > 1 ? readConfig(r) : undefined };
+  const config = version > 1 ? readConfig(r) : undefined;
+  const notification = { state, leader, zxid, round, peerEpoch, version, config };
+  if (state !== 'looking' || r.remaining < summaryBytes || r.int() !== summaryMark) return notification;
+  const summary = { zxid: readZxid(r), digest: r.int(), currentEpoch: r.int(), isWaiting: r.bool() };
+  return { ...notification, summary };
 }
 
 /** Appends a notification as a frame, length included, in the form that every server since 3.5 understands. */
-export function writeNotification(out: JuteWriter, ballot: Ballot & { readonly config: string }): void {
+export function writeNotification(
+  out: JuteWriter,
+  ballot: Ballot & { readonly config: string; readonly summary?: HistorySummary },
+): void {
   const frame = out.beginFrame();
   out.int(electionStates.indexOf(ballot.state));
   writeUnlessNone(out, ballot.leader);
@@ -174,6 +196,13 @@ export function writeNotification(out: JuteWriter, ballot: Ballot & { readonly c
   writeUnlessNone(out, ballot.peerEpoch);
   out.int(notificationVersion);
   out.text(ballot.config);
+  if (ballot.summary !== undefined) {
+    out.int(summaryMark);
+    out.longNumber(ballot.summary.zxid);
+    out.int(ballot.summary.digest);
+    out.int(ballot.summary.currentEpoch);
+    out.bool(ballot.summary.isWaiting);
+  }
   out.endFrame(frame);
 }
 

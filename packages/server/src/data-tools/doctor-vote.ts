@@ -72,8 +72,8 @@ function evidentCause(files: Files, directories: DataDirectories): string | unde
       '`corral cluster initialize`'
     );
   try {
-    const { isUnknown } = restoreEpochs(new PlannedFiles(new NodeFiles()), snapDir, zxidZero, false);
-    return isUnknown ? lostEpoch : undefined;
+    const { isLost } = restoreEpochs(new PlannedFiles(new NodeFiles()), snapDir, zxidZero, false);
+    return isLost ? lostEpoch : undefined;
   } catch (error) {
     if (error instanceof RecoveryRefused) return `${error.facts.file} is damaged`;
     throw error;
@@ -88,7 +88,7 @@ const noVoteText = (cause: string, { dataDir, dataLogDir }: DataDirectories): st
 export function voteFindings(directories: DataDirectories): Finding[] {
   const files = new NodeFiles();
   const started = isMember(files, directories) ? tryStartup(directories) : undefined;
-  if (started?.isUnknown !== true) return [];
+  if (started === undefined || started.noVote.length === 0) return [];
   const { missingFile } = started.result;
   const cause = started.state.hasDiverged
     ? 'the digests in its log do not match its tree'

@@ -52,26 +52,26 @@ test.each([
   const { directories, at, boot, contents } = member();
   for (const name of remove) fs.rmSync(at(name));
   if (garble !== undefined) fs.writeFileSync(at(garble), 'x');
-  expect(boot().isUnknown).toBe(true);
+  expect(boot().noVote).not.toEqual([]);
   const before = contents();
   expect(voteFindings(directories)[0].text).toContain('--restore-vote');
   expect((await restoreVote(directories, 'now', { dryRun: true })).diagnosis.lastZxid).toBe(zxid);
   expect(contents()).toEqual(before);
   await restoreVote(directories, 'now');
-  const { isUnknown, result, epochs } = boot();
-  expect([isUnknown, result.snapshotFile, result.lastZxid]).toEqual([false, 'snapshot.0', zxid]);
+  const { noVote, result, epochs } = boot();
+  expect([noVote, result.snapshotFile, result.lastZxid]).toEqual([[], 'snapshot.0', zxid]);
   expect(epochs).toMatchObject({ accepted, historyId: 7 });
   expect((await restoreVote(directories, 'now')).actions).toEqual([]);
 });
 
 test('a tree that does not match its digests is accepted, and that is reported', async () => {
   const { directories, boot } = member(1);
-  expect(boot().isUnknown).toBe(true);
+  expect(boot().noVote).not.toEqual([]);
   expect(voteFindings(directories)[0].text).toContain('digests');
   expect((await restoreVote(directories, 'now')).losses.join()).toContain('digests');
-  const { isUnknown, state, epochs } = boot();
+  const { noVote, state, epochs } = boot();
   expect(epochs.current, 'below that of every intact member with this transaction').toBe(2);
-  expect([isUnknown, state.digestMismatches, state.tree.lastZxid]).toEqual([false, 0, last]);
+  expect([noVote, state.digestMismatches, state.tree.lastZxid]).toEqual([[], 0, last]);
 });
 
 test('logs in a directory that was not named are not given up', async () => {
@@ -83,7 +83,7 @@ test('logs in a directory that was not named are not given up', async () => {
   await expect(restoreVote({ dataDir }, 'now')).rejects.toThrow('--data-log-dir');
   await expect(restoreVote({ dataDir, dataLogDir: path.dirname(dataDir) }, 'now')).rejects.toThrow('--data-log-dir');
   expect(contents()).toEqual(before);
-  expect(tryStartup(directories)?.isUnknown).toBe(true);
+  expect(tryStartup(directories)?.noVote.length).toBeGreaterThan(0);
 });
 
 test('a standalone server gets no epoch files', async () => {

@@ -46,7 +46,7 @@ export async function restoreVote(
     throw new Error(`${dataDir} is not the dataDir of an ensemble member; a standalone server needs only --repair`);
   const unlock = dryRun ? undefined : await lockDataDirs([dataDir, dataLogDir]);
   try {
-    if (tryStartup(directories)?.isUnknown === false)
+    if (tryStartup(directories)?.noVote.length === 0)
       return { actions: [], losses: [], diagnosis: diagnose(directories) };
     const plan = new VotePlan(directories, files, dryRun).make(stamp);
     if (!dryRun && plan.diagnosis.starts) files.apply();

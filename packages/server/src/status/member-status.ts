@@ -25,8 +25,8 @@ export function memberStatus(zab: ZabNode, step: (input: InputBody) => void): En
 function guardStatus({ local, guards }: ZabNode, step: (input: InputBody) => void): GuardStatus {
   return {
     status: () => ({
-      hasVote: !local.isUnknown && local.quorums.isVoter(local.options.sid),
-      hasData: guards.hasData,
+      hasVote: local.vote.isHeld && local.quorums.isVoter(local.options.sid),
+      hasData: local.hasData,
       historyId: local.epochs.historyId ?? 0,
       obstacles: guards.obstacles,
     }),

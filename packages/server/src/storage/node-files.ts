@@ -78,6 +78,15 @@ export class NodeFiles implements Files {
     this.syncDir(path.dirname(to));
   }
 
+  link(from: string, to: string): void {
+    try {
+      fs.linkSync(from, to);
+    } catch {
+      return this.copy(from, to); // not every file system has hard links
+    }
+    this.syncDir(path.dirname(to));
+  }
+
   makeDir(dir: string): void {
     // Node's recursive mkdir loops forever under a directory that accepts no entries, such as /proc.
     const missing: string[] = [];

@@ -122,7 +122,6 @@ export class ApacheLeader implements Role {
     this.#phase = 'serving';
     this.#phaseDeadline = Infinity;
     this.#broadcast = new ApacheBroadcast(this.#parts, this.#epochStart, () => this.#at('sent', 'serving'));
-    local.isUnknown = false;
     settle(this.#parts, local.history.last);
     node.established('leading', epochOf(this.#epochStart));
     app.lead(this.#broadcast);

@@ -110,7 +110,7 @@ export class ApacheLearner implements Role {
     const { accepted, current } = local.epochs;
     const epoch = epochOf(zxid);
     if (epoch < accepted) return node.leave("this learner has accepted a later epoch than its leader's");
-    const last = local.isUnknown || local.replacement.uncut?.epoch === epoch ? zxidNone : local.history.last;
+    const last = !local.vote.isHeld || local.replacement.uncut?.epoch === epoch ? zxidNone : local.history.last;
     const answer = (): void => this.#line.send('ackEpoch', last, (out) => out.int(epoch > accepted ? current : -1));
     this.#epochStart = zxid;
     this.#stage = 'promised';

@@ -78,7 +78,7 @@ class MemberMachine extends EngineMachine<Member> implements Machine {
     return !this.engine.zab.disk.batches.idle;
   }
   get hasVote(): boolean {
-    return !this.engine.zab.local.isUnknown;
+    return this.engine.zab.local.vote.isHeld;
   }
   get electsBy(): Machine['electsBy'] {
     const { state, local } = this.engine.zab;

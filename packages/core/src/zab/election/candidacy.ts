@@ -49,7 +49,12 @@ export class Candidacy {
 
   /** The vote for itself that starts each round; undefined if this server cannot lead. */
   vote(round: number): Vote | undefined {
-    return this.#canLead ? { leader: this.#o.sid, round, ...this.#end! } : undefined;
+    return this.#canLead && this.mayVoteFor(this.#end!) ? { leader: this.#o.sid, round, ...this.#end! } : undefined;
+  }
+
+  /** Standalone data is on no quorum, so only this rule keeps empty servers from outvoting it. */
+  mayVoteFor({ zxid, peerEpoch }: HistoryEnd): boolean {
+    return zxid !== zxidZero || peerEpoch !== 0 || this.#o.hasSeenData?.() !== true;
   }
 
   /** A notification that asks for the leader without casting a vote. */

@@ -1,25 +1,24 @@
 // Wires up a member's leader election, its connections on the election port, and the operator overrides.
 
-import { zxidNone, zxidZero } from '@corral/protocol';
-import type { EnsembleConfig, Notification } from '@corral/protocol';
-import type { DiskOp, EnsembleHost } from '../../contract/effects.ts';
+import { epochOf, formatZxid, zxidNone, zxidZero } from '@corral/protocol';
+import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
+import type { EnsembleHost } from '../../contract/effects.ts';
 import type { MemberState } from '../member-state.ts';
+import type { RoleParts } from '../role-parts.ts';
+import { Census } from './census.ts';
 import { Election } from './election.ts';
 import { Guards } from './guards.ts';
 import type { Progress } from './guards.ts';
 import { ElectionMesh } from './mesh.ts';
-import type { HistoryEnd } from './options.ts';
+import type { HistoryEnd, OwnNotification } from './options.ts';
 import type { Vote } from './vote.ts';
 
-export interface ElectorOptions {
-  readonly local: MemberState;
+export interface ElectorOptions extends Pick<RoleParts, 'local' | 'app' | 'disk' | 'node'> {
   readonly host: EnsembleHost;
   /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   /** Allocates an id for an outgoing connection attempt, unique across the election and quorum ports. */
   readonly nextDial: () => number;
-  /** Returns the number of the last completed disk operation. */
-  readonly durable: () => DiskOp;
   /** Called for each notification. The owner passes it on to `election.receive`. */
   readonly received: (from: number, notification: Notification) => void;
   readonly decided: (vote: Vote) => void;
@@ -32,13 +31,21 @@ export class Elector {
   readonly election: Election;
   readonly mesh: ElectionMesh;
   readonly guards: Guards;
+  readonly #o: ElectorOptions;
   readonly #local: MemberState;
+  readonly #census: Census;
+  /** The first zxid that a voter announced while this server had no data. */
+  #seen: Zxid | undefined;
+  #hasElectedEmpty = false;
 
-  constructor({ local, host, random, nextDial, durable, received, decided, progress, newerConfig }: ElectorOptions) {
+  constructor(options: ElectorOptions) {
+    const { local, host, app, disk, random, nextDial, decided, progress, newerConfig } = options;
     const { sid, peerType, electionMinMs, electionMaxMs, electionFinalizeMs } = local.options;
     const quorums = () => local.quorums;
     const note = local.note.bind(local);
+    this.#o = options;
     this.#local = local;
+    this.#census = new Census(local, app);
     this.mesh = new ElectionMesh({
       sid,
       quorums,
@@ -47,11 +54,8 @@ export class Elector {
       dial: (dial, addresses) => host.dial(dial, 'election', addresses),
       isLooking: () => this.election.isLooking,
       connected: (other, now) => this.election.connected(other, now),
-      durable,
-      message: (from, notification) => {
-        this.guards.received(from, notification);
-        received(from, notification);
-      },
+      durable: () => disk.durable,
+      message: (from, notification) => this.#receive(from, notification),
       random,
     });
     this.election = new Election({
@@ -63,10 +67,14 @@ export class Elector {
       minMs: electionMinMs,
       maxMs: electionMaxMs,
       finalizeMs: electionFinalizeMs,
-      send: (to, notification) => this.mesh.send(to, notification, local.now),
+      send: (to, notification) => this.#send(to, notification),
       isConnected: (other) => this.mesh.isConnected(other),
-      decided,
-      newEnsemble: () => (local.isUnknown = false),
+      hasSeenData: () => this.#seen !== undefined && !local.hasData,
+      decided: (vote) => {
+        this.#hasElectedEmpty = vote.zxid === zxidZero && vote.peerEpoch === 0;
+        decided(vote);
+      },
+      newEnsemble: () => local.vote.restore('newEnsemble'),
       proof: (other) => this.mesh.proofOf(other),
       newerConfig,
     });
@@ -80,7 +88,46 @@ export class Elector {
     });
   }
 
+  #send(to: number, notification: OwnNotification): void {
+    const summary = notification.state === 'looking' ? this.#census.summaryFor(to) : undefined;
+    const message = summary === undefined ? notification : { ...notification, summary };
+    this.mesh.send(to, message, this.#local.now);
+  }
+
+  #receive(from: number, notification: Notification): void {
+    this.guards.received(from, notification);
+    this.#census.received(from, notification);
+    const isFirstData = this.#noticeData(from, notification);
+    if (this.election.isLooking) {
+      if (isFirstData || this.#census.isUnanimous) this.look();
+    } else if (isFirstData && this.#hasElectedEmpty)
+      this.#o.node.leave(`server ${from} has seen data, and the elected leader has none`);
+    this.#o.received(from, notification);
+  }
+
+  /** Returns true when this empty server first learns that a voter has data. */
+  #noticeData(from: number, { zxid = zxidNone, summary }: Notification): boolean {
+    const { hasData, quorums } = this.#local;
+    const newest = Math.max(zxid, summary?.zxid ?? zxidNone) as Zxid;
+    if (hasData || this.#seen !== undefined || newest <= zxidZero || !quorums.isVoter(from)) return false;
+    this.#seen = newest;
+    return true;
+  }
+
+  #acceptSameHistory(): void {
+    const { vote, history } = this.#local;
+    const what = `all voters have the same history, up to ${formatZxid(history.last)}: this server votes again`;
+    if (vote.reason === 'rolledBack') {
+      this.#o.disk.acceptHistory();
+      this.#local.note('warn', `${what}. That history is older than recorded, and later transactions are lost`);
+    } else this.#local.note('warn', what);
+    vote.restore('sameHistory');
+  }
+
   look(): void {
+    if (this.#census.isUnanimous) this.#acceptSameHistory();
+    // A restart forgets the standalone data, so it must not find the ensemble declared new.
+    if (this.#seen !== undefined && epochOf(this.#seen) === 0 && !this.#local.hasData) this.#o.disk.markNoVote();
     this.mesh.configured(this.#local.now);
     this.election.look(this.#local.now);
   }
@@ -101,8 +148,8 @@ export class Elector {
  * Epoch and zxid for this server's vote. The zxid is -1 if the server may have lost data. Returns undefined for a new,
  * empty server.
  */
-function endOf({ history, epochs, isUnknown }: MemberState): HistoryEnd | undefined {
-  if (!isUnknown) return { zxid: history.last, peerEpoch: epochs.current };
-  if (history.last === zxidZero && epochs.current === 0) return undefined;
+function endOf({ history, epochs, vote, hasData }: MemberState): HistoryEnd | undefined {
+  if (vote.isHeld) return { zxid: history.last, peerEpoch: epochs.current };
+  if (!hasData && vote.awaits('newEnsemble')) return undefined;
   return { zxid: zxidNone, peerEpoch: Math.max(1, epochs.current) };
 }

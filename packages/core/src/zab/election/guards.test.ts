@@ -75,7 +75,7 @@ test('a server that lost an epoch file does not advise starting a new ensemble',
   node.files.remove('/data/currentEpoch');
   waiting(cluster, 1, 2);
   expect(kinds(node)).toEqual(['lostEpoch']);
-  expect([logged(node, '--restore-vote'), logged(node, 'initialize')]).toEqual([1, 0]);
+  expect([logged(node, 'cluster recover'), logged(node, 'initialize')]).toEqual([1, 0]);
   expect(node.zab.guards.whyNotInitialize([])).toContain('there is data on server 1');
 });
 

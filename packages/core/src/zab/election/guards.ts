@@ -6,8 +6,8 @@ import type { EnsembleConfig, Notification } from '@corral/protocol';
 import type { EnsembleInput } from '../../contract/effects.ts';
 import type { MemberState } from '../member-state.ts';
 import { isEmpty, listsVoters } from './new-ensemble.ts';
-import { newEnsemble, newerConfig, noVote, othersHaveNoVote, serverList } from './obstacles.ts';
-import type { NoVoteCause, Obstacle } from './obstacles.ts';
+import { awaitsData, newEnsemble, newerConfig, noVote, othersHaveNoVote, serverList } from './obstacles.ts';
+import type { Obstacle } from './obstacles.ts';
 import { sendersMax } from './vote-validation.ts';
 
 /** Delay before the first warning about why this server has no leader; longer than an ordinary election. */
@@ -38,8 +38,6 @@ export class Guards {
   /** Each sender's latest election notification, received since this server was last part of a quorum. */
   readonly #lastReceived = new Map<number, Notification>();
   readonly #loggedAt = new Map<Obstacle['kind'], number>();
-  /** If this server started without the right to vote: its currentEpoch then. A higher one means it has synced. */
-  readonly #unverifiedEpoch: number | undefined;
   #checkAt: number | undefined;
   /** Connected voters that did not count toward a quorum in this server's last attempt to lead. */
   #uncounted: { readonly sids: readonly number[]; until: number } = { sids: [], until: -Infinity };
@@ -47,7 +45,6 @@ export class Guards {
   constructor(options: GuardsOptions) {
     this.#o = options;
     this.#local = options.local;
-    this.#unverifiedEpoch = options.local.isUnknown ? options.local.epochs.current : undefined;
   }
 
   received(from: number, notification: Notification): void {
@@ -78,8 +75,8 @@ export class Guards {
    */
   lift(input: Extract<EnsembleInput, { kind: 'initialize' | 'acceptConfig' }>): void {
     if (input.kind === 'initialize') {
-      if (!this.#local.isUnknown || this.whyNotInitialize(input.emptyObservers) !== undefined) return;
-      this.#local.isUnknown = false;
+      if (!this.#local.vote.awaits('newEnsemble') || this.whyNotInitialize(input.emptyObservers) !== undefined) return;
+      this.#local.vote.restore('newEnsemble');
       this.#local.note('warn', 'an operator has declared the ensemble new: this server votes without data');
     } else {
       const config = this.offered(input.version);
@@ -89,21 +86,17 @@ export class Guards {
     this.#o.look();
   }
 
-  /** True if this server has any history, even a damaged one that was moved aside. */
-  get hasData(): boolean {
-    return this.#local.history.last !== zxidZero || this.#local.epochs.current !== 0;
-  }
-
   get obstacles(): Obstacle[] {
     if (this.#o.progress().hasQuorum) return [];
     const offers = this.#offers.slice(0, 1).map(([from, config]) => newerConfig(from, config));
-    const { isUnknown, quorums, options } = this.#local;
-    const isNew = !this.hasData && this.#votersWithData.length === 0;
-    if (isUnknown) {
+    const { vote, hasData, quorums, options } = this.#local;
+    const isNew = !hasData && this.#votersWithData.length === 0;
+    if (vote.reason !== undefined) {
       const isObserver = quorums.knows(options.sid) && !quorums.isVoter(options.sid);
       if (isNew) return isObserver ? offers : [...offers, newEnsemble(this.#missingVoters)];
-      return [...offers, noVote(this.#cause)];
+      return [...offers, noVote(vote.reason)];
     }
+    if (!hasData && !isNew && quorums.isVoter(options.sid)) offers.push(awaitsData);
     const recent = this.#local.now < this.#uncounted.until ? this.#uncounted.sids : [];
     const uncounted = quorums.voters.filter(
       (sid) => recent.includes(sid) || (this.#o.isConnected(sid) && this.#lastReceived.get(sid)?.zxid === zxidNone),
@@ -111,15 +104,6 @@ export class Guards {
     return uncounted.length === 0
       ? offers
       : [...offers, othersHaveNoVote(uncounted, !isNew, quorums.lastSeen !== undefined)];
-  }
-
-  get #cause(): NoVoteCause {
-    const { current } = this.#local.epochs;
-    if (current < 0) return 'setAside';
-    if (!this.hasData) return 'empty';
-    const isSuspect = this.#local.replacement.cause === 'wrong';
-    if (current === this.#unverifiedEpoch) return isSuspect ? 'unverified' : 'lostEpoch';
-    return isSuspect ? 'differs' : 'foreignHistory';
   }
 
   // Checks for `corral cluster initialize`.
@@ -146,7 +130,7 @@ export class Guards {
    */
   whyNotInitialize(emptyObservers: readonly number[]): string | undefined {
     const { quorums, options } = this.#local;
-    const withData = this.hasData ? [options.sid] : this.#votersWithData;
+    const withData = this.#local.hasData ? [options.sid] : this.#votersWithData;
     if (withData.length > 0) return `the ensemble is not new: there is data on ${serverList(withData)}`;
     if (this.#offers.length > 0)
       return `the ensemble is not new: server ${this.#offers[0][0]} has a newer configuration`;

@@ -3,11 +3,10 @@
 
 import { formatMember, formatZxid } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
-
-export type NoVoteCause = 'empty' | 'setAside' | 'lostEpoch' | 'unverified' | 'differs' | 'foreignHistory';
+import type { NoVoteReason } from '../vote-right.ts';
 
 export interface Obstacle {
-  readonly kind: NoVoteCause | 'newEnsemble' | 'othersHaveNoVote' | 'newerConfig';
+  readonly kind: NoVoteReason | 'newEnsemble' | 'awaitsData' | 'othersHaveNoVote' | 'newerConfig';
   readonly reason: string;
   readonly repair: string;
 }
@@ -15,31 +14,30 @@ export interface Obstacle {
 export const serverList = (sids: readonly number[]): string =>
   `server${sids.length === 1 ? '' : 's'} ${[...sids].sort((a, b) => a - b).join(', ')}`;
 
-const restoreVote = '`corral doctor --data-dir <dataDir> --data-log-dir <dataLogDir> --restore-vote`';
-
 const acceptLoss =
-  'Start every member that has intact data. If they form no quorum, stop this server, run ' +
-  `${restoreVote} and start it again; committed transactions may be lost, so compare the members with --dry-run first`;
+  'Start every member. If they form no quorum, `corral cluster recover` continues from the most recent data that is ' +
+  'left; committed transactions may be lost';
 
-const causes: Readonly<Record<NoVoteCause, readonly [cause: string, repair: string]>> = {
+const causes: Readonly<Record<NoVoteReason, readonly [cause: string, repair: string]>> = {
   empty: ['its data directory is empty, and the ensemble is not new', acceptLoss],
   setAside: ['its data was damaged or incomplete, and was moved to version-2/damaged-*', acceptLoss],
-  lostEpoch: ['at startup, its file acceptedEpoch or currentEpoch was missing or stale', acceptLoss],
+  lostEpoch: [
+    'at startup, its file acceptedEpoch or currentEpoch was missing or stale, or recorded an unfinished synchronization',
+    acceptLoss,
+  ],
+  rolledBack: ['its history is older than it recorded, and not all voters have reported the same one', acceptLoss],
   unverified: [
     'at startup, a log or snapshot was missing, or its tree did not match the last digest in its log',
     acceptLoss,
   ],
-  differs: [
-    'the digest of its tree differs from that of another member',
-    'Start every member that is down. If no quorum forms, restart this server and run `corral doctor` again',
-  ],
+  differs: ['the digest of its tree differs from that of another member', acceptLoss],
   foreignHistory: [
     'its data belongs to another ensemble (the history id differs)',
     'If its data is not wanted, stop it, move version-2 out of dataDir and dataLogDir, and start it again',
   ],
 };
 
-export function noVote(kind: NoVoteCause): Obstacle {
+export function noVote(kind: NoVoteReason): Obstacle {
   const [cause, repair] = causes[kind];
   const waits = kind === 'foreignHistory' ? '' : ' and waits for a leader';
   return { kind, reason: `this server has no vote${waits}: ${cause}`, repair };
@@ -54,14 +52,20 @@ export const newEnsemble = (missing: readonly number[]): Obstacle => ({
     'Start the missing voters. If this ensemble has never had data, `corral cluster initialize` starts it with a majority',
 });
 
+export const awaitsData: Obstacle = {
+  kind: 'awaitsData',
+  reason: 'this server is empty and has seen a voter with data, so it votes for no empty server',
+  repair: 'Start the server that has the data, and check that the others can reach its quorum port',
+};
+
 export const othersHaveNoVote = (sids: readonly number[], hasData: boolean, isReconfiguring: boolean): Obstacle => ({
   kind: 'othersHaveNoVote',
   reason:
     `${serverList(sids)} cannot count toward a quorum, as a server with empty or incomplete data has no vote` +
     (isReconfiguring ? '; an unfinished reconfiguration needs a quorum of both the old and the new voters' : ''),
-  repair:
-    `Start every member that is down. If no quorum forms, follow the log of ${serverList(sids)}, which names ` +
-    (hasData ? '`corral doctor --restore-vote`' : '`corral cluster initialize`'),
+  repair: hasData
+    ? acceptLoss
+    : 'Start every member. If this ensemble has never had data, run `corral cluster initialize`',
 });
 
 /** Bounds the logged member list, which comes from the network. */

@@ -28,6 +28,8 @@ export interface ElectionOptions {
   readonly quorums: () => Quorums;
   /** The end of this server's log, committed or not. Undefined if it is empty and may have lost acknowledged data. */
   readonly ownVote: () => HistoryEnd | undefined;
+  /** True if a voter is known to have data while this server has none. */
+  readonly hasSeenData?: () => boolean;
   readonly send: (to: number, notification: OwnNotification) => void;
   readonly isConnected: (sid: number) => boolean;
   readonly decided: (vote: Vote) => void;

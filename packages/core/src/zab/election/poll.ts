@@ -177,6 +177,7 @@ export class Poll {
   #prefers(from: number, vote: Vote, now: number): boolean {
     const { failed } = this.#memory;
     const own = this.#proposal;
+    if (!this.#memory.candidacy.mayVoteFor(vote)) return false;
     if (!this.#isEligible(vote.leader) || failed.isInBackoff(vote.leader, now)) return false;
     const isGivenUp = own !== undefined && failed.isInBackoff(own.leader, now);
     // Ignore that a candidate has weight 0 if another voter backs it: that voter must know a proposed configuration in
@@ -210,8 +211,8 @@ export class Poll {
     this.#o.note('info', 'no voter has been in an ensemble before: starting a new ensemble');
     this.#o.newEnsemble?.();
     candidacy.startNewEnsemble();
-    const own = candidacy.vote(this.round)!;
-    if (isBetter(own, this.#proposal, this.#weight)) this.#proposal = own;
+    const own = candidacy.vote(this.round);
+    if (own !== undefined && isBetter(own, this.#proposal, this.#weight)) this.#proposal = own;
     this.#broadcast();
     this.#check(now);
   }

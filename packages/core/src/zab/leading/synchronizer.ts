@@ -248,7 +248,6 @@ export class Synchronizer {
     const broadcast = this.#broadcast!;
     invariant(history.last === this.#initialLast, 'a leader proposes nothing before it is established');
     this.isEstablished = true;
-    this.#local.isUnknown = false;
     history.commit(this.#initialLast);
     if (options.reconfigEnabled) this.#parts.node.activate(this.#config);
     this.#established();

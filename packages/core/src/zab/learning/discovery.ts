@@ -66,11 +66,11 @@ export class Discovery {
   #promise(current: Epoch | undefined, promised: () => void): void {
     const { local, identity } = this.#parts;
     invariant(local.epochs.accepted === this.epoch, 'acceptedEpoch is durable before ACKEPOCH', local.epochs);
-    const { isUnknown, replacement, history } = local;
-    const wantsState = replacement.cause !== undefined || replacement.uncut?.epoch === this.epoch;
+    const { vote, replacement, history } = local;
+    const wantsState = replacement.isRequested || replacement.uncut?.epoch === this.epoch;
     // Defer a snapshot request: an ACKEPOCH that makes one does not count toward the quorum that the leader needs.
-    this.hasDeferredSnapshot = wantsState && !isUnknown && current !== undefined;
-    const last = isUnknown || (wantsState && !this.hasDeferredSnapshot) ? zxidNone : history.last;
+    this.hasDeferredSnapshot = wantsState && vote.isHeld && current !== undefined;
+    const last = !vote.isHeld || (wantsState && !this.hasDeferredSnapshot) ? zxidNone : history.last;
     this.#link.promise(current, last, identity.signedId, this.#parts.roster.text);
     promised();
   }

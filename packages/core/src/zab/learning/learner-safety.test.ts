@@ -3,7 +3,6 @@
 import { ProtocolError, zxidOf } from '@corral/protocol';
 import type { Epoch, Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
-import { Replacement } from '../history.ts';
 import { checkAnnounced, isOnlyProposed, checkKeepsCommitted } from './learner-safety.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
@@ -39,17 +38,6 @@ test('a leader that lacks committed transactions is rejected, and the server kee
   expect(reported).toEqual([]);
   expect(() => checkKeepsCommitted(parts, 3, 6 as Zxid)).toThrow(ProtocolError);
   expect(reported).toEqual([expect.stringContaining('the leader lacks committed transactions')]);
-});
-
-test.each([
-  [undefined, undefined],
-  ['wrong', 'wrong'],
-] as const)('a snapshot request ends when the server serves again, unless its state is wrong (%s)', (before, after) => {
-  const replacement = Object.assign(new Replacement(), { cause: before });
-  expect(replacement.ask(0)).toBeGreaterThan(0);
-  expect(replacement.cause).toBeDefined();
-  replacement.established();
-  expect(replacement.cause).toBe(after);
 });
 
 test.each([

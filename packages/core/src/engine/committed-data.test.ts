@@ -1,0 +1,119 @@
+// No election or synchronization discards committed data: it is served, or kept in a directory that a server can open.
+
+import { describe, expect, test } from 'vitest';
+import { history, logOf, snapshotOf } from '../log/testing/sample.ts';
+import type { ClusterNode, MemoryCluster } from '../testing/memory-cluster.ts';
+import {
+  asideDirs,
+  copyFiles,
+  create,
+  holds,
+  replaceFiles,
+  stopAll,
+  stoppedCluster,
+} from '../testing/stopped-cluster.ts';
+
+const serves = (node: ClusterNode, path: string) => node.zab.isServing && node.member.state.tree.find(path) >= 0;
+const allServe = (cluster: MemoryCluster, path: string) =>
+  [...cluster.nodes.values()].every((node) => serves(node, path));
+
+function expectKept(node: ClusterNode, path: string) {
+  const [dir] = asideDirs(node);
+  expect([node.zab.isServing, serves(node, path), holds(node, dir, path)]).toEqual([true, false, true]);
+  expect(node.notes).toContainEqual(
+    expect.objectContaining({ level: 'warn', message: expect.stringContaining(dir.slice(6)) }),
+  );
+}
+
+/** Server 1 has standalone data, and the others are empty. */
+function growing(isDeclaredNew: boolean) {
+  const cluster = stoppedCluster(3);
+  cluster.node(1).files.writeDurably('/data/snapshot.0', snapshotOf(0, []));
+  cluster.node(1).files.writeDurably('/data/log.1', logOf(history(5)));
+  if (isDeclaredNew)
+    for (const sid of [2, 3]) cluster.node(sid).files.writeDurably('/data/initialize', new Uint8Array());
+  return cluster;
+}
+
+describe.each([false, true])('a standalone server grows to three (initialize: %s)', (isDeclaredNew) => {
+  test('the empty servers wait for its quorum port, also after a restart', () => {
+    const cluster = growing(isDeclaredNew);
+    cluster.blocked.add(1);
+    cluster.start();
+    cluster.pass(60_000);
+    expect(cluster.leader).toBeUndefined();
+    expect(cluster.node(2).zab.guards.obstacles).toMatchObject([{ kind: 'awaitsData' }]);
+    stopAll(cluster);
+    cluster.start(2, 3);
+    cluster.pass(20_000);
+    expect(cluster.leader).toBeUndefined();
+    cluster.blocked.clear();
+    cluster.start(1);
+    cluster.pass(20_000);
+    expect(allServe(cluster, '/p4')).toBe(true);
+  });
+
+  test('all servers stop after any step', () => {
+    for (let steps = 0, isDone = false; !isDone; steps++) {
+      const cluster = growing(isDeclaredNew);
+      cluster.start();
+      for (let step = 0; step < steps; step++) {
+        if (cluster.advance()) continue;
+        cluster.now += 50;
+        for (const node of cluster.nodes.values()) node.wake();
+      }
+      isDone = allServe(cluster, '/p4');
+      stopAll(cluster);
+      cluster.start();
+      cluster.pass(6000);
+      expect(allServe(cluster, '/p4'), `after ${steps} steps`).toBe(true);
+    }
+  });
+});
+
+describe.each([
+  ['TRUNC', []],
+  ['SNAP', Array.from({ length: 20 }, (_, i) => `/later${i}`)],
+])('%s', (kind, later) => {
+  function rejoin(cluster: MemoryCluster) {
+    cluster.start(2, 3);
+    if (later.length > 0) create(cluster, ...later);
+    else cluster.elect();
+    cluster.start(1);
+    cluster.pass(5000);
+    expect(cluster.node(1).notes.findLast(({ fields }) => fields?.leader && fields.kind)?.fields?.kind).toBe(kind);
+  }
+
+  test('keeps standalone data that the new ensemble never saw', () => {
+    const cluster = growing(true);
+    rejoin(cluster);
+    expectKept(cluster.node(1), '/p4');
+  });
+
+  test('keeps what a quorum has lost unnoticed', () => {
+    const cluster = stoppedCluster(3);
+    cluster.start();
+    create(cluster, '/a');
+    const copy = copyFiles(cluster.node(2), /./);
+    create(cluster, '/b');
+    stopAll(cluster);
+    for (const sid of [2, 3]) replaceFiles(cluster.node(sid), copy, /./);
+    rejoin(cluster);
+    expectKept(cluster.node(1), '/b');
+  });
+});
+
+test('a SNAP keeps nothing of a member that only lagged', () => {
+  const cluster = stoppedCluster(3);
+  for (const node of cluster.nodes.values()) node.ensemble = { forceSnapshotSync: true };
+  cluster.start();
+  create(cluster, '/a', '/a/b', '/c');
+  stopAll(cluster);
+  cluster.start(2, 3);
+  const client = cluster.elect().connect();
+  for (const path of ['/a/b', '/a', '/c']) client.delete(path);
+  create(cluster, '/c', '/d');
+  cluster.start(1);
+  cluster.pass(5000);
+  expect([allServe(cluster, '/d'), asideDirs(cluster.node(1))]).toEqual([true, []]);
+});

@@ -1,0 +1,90 @@
+// Every member trips the same guard at once: the rows of the table in docs/guide/operate/repair.md.
+
+import { describe, expect, test } from 'vitest';
+import type { MemoryCluster } from '../testing/memory-cluster.ts';
+import { asideDirs, copyFiles, create, replaceFiles, stopAll, stoppedCluster } from '../testing/stopped-cluster.ts';
+
+const apacheFiles = /\/(snapshot\.|log\.|\w+Epoch$)/;
+
+/** A stopped ensemble with /a to /d in three epochs, and copies from when it had only /a, and /a and /b. */
+function used(voters = 3) {
+  const cluster = stoppedCluster(voters);
+  cluster.start();
+  create(cluster, '/a');
+  const [hot, withEpochs] = [copyFiles(cluster.node(1)), copyFiles(cluster.node(1), apacheFiles)];
+  create(cluster, '/b');
+  stopAll(cluster);
+  const cold = copyFiles(cluster.node(1));
+  for (const path of ['/c', '/d']) {
+    cluster.start();
+    create(cluster, path);
+    stopAll(cluster);
+  }
+  return { cluster, nodes: [...cluster.nodes.values()], hot, cold, withEpochs };
+}
+
+function served(cluster: MemoryCluster, ...sids: number[]) {
+  cluster.start(...sids);
+  cluster.pass(20_000);
+  return cluster.leader
+    ?.connect()
+    .children('/')
+    .filter((name) => name !== 'zookeeper')
+    .sort()
+    .join('');
+}
+
+describe.each([3, 5])('%i voters with the same intact history serve it, once the last one is present', (voters) => {
+  test.each([
+    ['a copy of a running server', 'hot', undefined, 'a'],
+    ['a copy of a stopped server', 'cold', undefined, 'ab'],
+    ['a copy with its epoch files', 'withEpochs', apacheFiles, 'a'],
+    ['no currentEpoch', undefined, /currentEpoch/, 'abcd'],
+    ['no acceptedEpoch', undefined, /acceptedEpoch/, 'abcd'],
+  ] as const)('%s', (_, copy, pattern, tree) => {
+    const { cluster, nodes, ...copies } = used(voters);
+    for (const node of nodes) replaceFiles(node, copy ? copies[copy] : [], pattern);
+    const others = nodes.slice(1).map(({ sid }) => sid);
+    expect(served(cluster, ...others)).toBeUndefined();
+    expect(served(cluster, 1)).toBe(tree);
+    const warns = cluster.leader!.notes.some(({ message }) => message.includes('older than recorded'));
+    expect([warns, nodes.flatMap(asideDirs)]).toEqual([copy !== undefined, []]);
+    stopAll(cluster);
+    expect(served(cluster, ...others), 'a quorum is enough again').toBe(tree);
+  });
+});
+
+test('a member that did not notice the restore confirms it to the others', () => {
+  const { cluster, nodes, hot } = used();
+  for (const node of nodes) replaceFiles(node, hot);
+  nodes[0].files.remove('/data/newestLog');
+  expect(served(cluster)).toBe('a');
+});
+
+test.each([
+  ['all logs are lost', /\/log\./, 'setAside'],
+  ['the log of a whole epoch is lost', /\/log\.2/, 'unverified'],
+  ['snapshots and logs are lost', /\/(log|snapshot)\.|newestLog/, 'empty'],
+] as const)('nobody serves if %s on every member', (_, pattern, kind) => {
+  const { cluster, nodes } = used();
+  for (const node of nodes) replaceFiles(node, [], pattern);
+  expect(served(cluster)).toBeUndefined();
+  for (const { zab } of nodes)
+    expect(zab.guards.obstacles).toMatchObject([{ kind, repair: expect.stringContaining('corral cluster recover') }]);
+});
+
+test.each(['another copy', 'its own data', 'nothing'])('two restored members wait if the third has %s', (third) => {
+  const { cluster, nodes, hot, cold } = used();
+  for (const node of nodes.slice(1)) replaceFiles(node, hot);
+  if (third === 'another copy') replaceFiles(nodes[0], cold);
+  if (third === 'nothing') nodes[0].files.content.clear();
+  expect(served(cluster)).toBeUndefined();
+  expect(nodes.flatMap(asideDirs)).toEqual([]);
+});
+
+test('one restored member catches up', () => {
+  const { cluster, nodes, hot } = used();
+  replaceFiles(nodes[2], hot);
+  expect(served(cluster)).toBe('abcd');
+  expect(nodes[2].connect().children('/')).toContain('d');
+});

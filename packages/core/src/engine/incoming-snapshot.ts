@@ -1,0 +1,36 @@
+// Loads a leader's snapshot from the stream of a SNAP into a second state, beside the local one.
+
+import type { ReplicaOptions } from '../contract/options.ts';
+import { SnapshotReader } from '../log/snapshot-reader.ts';
+import { RestoredState } from '../state/restored-state.ts';
+import { snapshotOf } from '../state/snapshots.ts';
+import type { State } from '../state/state.ts';
+import { supersedes } from '../state/supersedes.ts';
+import type { IncomingSnapshot } from '../zab/zab.ts';
+
+export function incomingSnapshot(
+  options: ReplicaOptions,
+  local: State,
+  adopt: (state: RestoredState) => void,
+): IncomingSnapshot {
+  const state = new RestoredState(options);
+  const reader = new SnapshotReader(state, 'stream');
+  return {
+    push: (bytes, start, end) => {
+      reader.push(bytes.subarray(start, end));
+      return reader.done ? end - reader.leftover().length : end;
+    },
+    get isComplete() {
+      return reader.done;
+    },
+    get config() {
+      return state.config;
+    },
+    source: (zxid) => {
+      state.snapshotDone({ zxid });
+      return snapshotOf(state, options);
+    },
+    supersedesLocal: () => supersedes(state.tree, local.tree),
+    adopt: () => adopt(state),
+  };
+}

@@ -1,0 +1,48 @@
+// Decides whether a leader's snapshot makes the local tree obsolete. A higher zxid does not show that: the leader may
+// have continued from an older backup, or from nothing.
+
+import { encodeText, quotaStatsName, systemPaths } from '@corral/protocol';
+import { SnapshotNode } from '../log/snapshot-node.ts';
+import type { ReadView } from '../tree/read-view.ts';
+
+const systemPrefix = encodeText(`${systemPaths.zookeeper}/`);
+
+/** True if `later` has every node of `tree` in the same or a later version, or counts its deletion. */
+export function supersedes(later: ReadView, tree: ReadView): boolean {
+  const [ours, theirs] = [new SnapshotNode(), new SnapshotNode()];
+  /** Finds a node in `later`, unless it was deleted or recreated, and loads both versions. */
+  const match = (node: number): number => {
+    tree.copyTo(ours, node);
+    const other = later.findBytes(ours.bytes, ours.pathStart, ours.pathEnd);
+    return other >= 0 && later.copyTo(theirs, other).czxid === ours.czxid && theirs.ctime === ours.ctime ? other : -1;
+  };
+  const root = match(0);
+  if (root < 0 || !isLater(theirs, ours)) return false;
+  const parents: [node: number, other: number][] = [[0, root]];
+  for (const [parent, laterParent] of parents) {
+    let deletes = deletesOf(later, laterParent) - deletesOf(tree, parent);
+    for (let child = tree.firstChild(parent); child >= 0; child = tree.nextSibling(child)) {
+      if (isDerived(tree, child)) continue;
+      const other = match(child);
+      if (other < 0) deletes--;
+      else if (!isLater(theirs, ours)) return false;
+      else if (tree.cversion(child) !== 0 || tree.childCount(child) > 0) parents.push([child, other]);
+    }
+    if (deletes < 0) return false;
+  }
+  return true;
+}
+
+const isLater = (theirs: SnapshotNode, ours: SnapshotNode): boolean =>
+  (theirs.version === ours.version ? theirs.mzxid === ours.mzxid : ((theirs.version - ours.version) | 0) > 0) &&
+  theirs.aversion >= ours.aversion &&
+  theirs.cversion >= ours.cversion;
+
+const deletesOf = (tree: ReadView, node: number): number => tree.cversion(node) - tree.childCount(node);
+
+/** Each server writes these nodes by itself. */
+function isDerived(tree: ReadView, node: number): boolean {
+  if (!tree.pathStartsWith(node, systemPrefix)) return false;
+  const path = tree.path(node);
+  return path === systemPaths.config || path.endsWith(`/${quotaStatsName}`);
+}
