@@ -53,6 +53,10 @@ export interface ReplicaOptions {
   readonly requiredSchemes: readonly string[];
   /** Requests in flight, all clients together, before connections are no longer read. */
   readonly outstandingMax: number;
+  /** Bytes of writes in flight at which back pressure starts; 32 MiB by default. */
+  readonly inFlightBytesMax?: number;
+  /** Time without disk progress after which a standalone server stops serving; five ticks by default. */
+  readonly syncLimitMs?: number;
   /** Bytes of replies waiting for one client before its requests are no longer read. */
   readonly outputBytesMax: number;
   /** Limit in bytes for incomplete requests and unread answers of all clients together; 0 means no limit. */
