@@ -23,9 +23,10 @@ await share(values.mutant, Number(values.jobs), record).finally(() => lab.close(
 writeTable();
 
 async function record(name: string): Promise<void> {
-  const { seed } = describeMutant(name);
+  const { seed, mustBreak } = describeMutant(name);
   const worker = new SeedWorker(lab.make(name));
-  const found = (await hunt(worker, seed, seed + 1)) ?? (await hunt(worker, 1, Number(values.seeds) + 1));
+  const found =
+    (await hunt(worker, mustBreak, seed, seed + 1)) ?? (await hunt(worker, mustBreak, 1, Number(values.seeds) + 1));
   await worker.close();
   if (found === undefined) {
     process.exitCode = 1;
@@ -36,10 +37,12 @@ async function record(name: string): Promise<void> {
   console.log(`${name}: seed ${found.seed}, ${ruleOf(found.message)}`);
 }
 
-/** The first run that breaks a rule with the mutant, and none without it. */
-async function hunt(worker: SeedWorker, from: number, to: number): Promise<Violation | undefined> {
+/** The first run that breaks `rule` (any, if it is empty) with the mutant, and none without it. */
+async function hunt(worker: SeedWorker, rule: string, from: number, to: number): Promise<Violation | undefined> {
   const first = (await worker.run({ from, to, stopsAtFirst: true })).found.at(0);
-  return first === undefined || runSeed(first.seed).verdict === 'pass' ? first : hunt(worker, first.seed + 1, to);
+  if (first === undefined) return undefined;
+  const isWanted = rule === '' || ruleOf(first.message) === rule;
+  return isWanted && runSeed(first.seed).verdict === 'pass' ? first : hunt(worker, rule, first.seed + 1, to);
 }
 
 function writeTable(): void {

@@ -36,6 +36,8 @@ export interface Mutant {
   readonly seed: number;
   /** Number and name of the rule that this run breaks. */
   readonly rule: string;
+  /** The rule that the recorded seed must break; empty if any rule will do. */
+  readonly mustBreak: string;
   /** The scenario about this defect, if there is one, and a part of the message with which it fails. */
   readonly scenario: string;
   readonly scenarioFailure: string;
@@ -55,6 +57,7 @@ export function describeMutant(name: string): Mutant {
     seenIn: field('Seen in'),
     seed: parseInt(field('Seed')),
     rule: field('Rule'),
+    mustBreak: field('Must break'),
     scenario: field('Scenario'),
     scenarioFailure: field('Scenario fails with'),
     files: filesOf(text),

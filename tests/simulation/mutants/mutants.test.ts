@@ -23,6 +23,7 @@ test.each(mutantNames().map(describeMutant))('$name breaks $rule', async (mutant
   const { name, seed, rule, scenario, scenarioFailure } = mutant;
   expect(`${mutant.area}: ${mutant.meaning}`).toMatch(/^[a-z ]+: ./);
   expect(readFileSync(asset('docs/simulation-mutants.md'), 'utf8')).toContain(`| \`${name}\``);
+  expect(rule).toContain(mutant.mustBreak);
   const worker = workerOf(name);
   const run = { from: seed, to: seed + 1 };
   const broken = (await worker.run(run)).found.map(({ message }) => ruleOf(message));

@@ -352,6 +352,8 @@ export function checkMonotone(
 export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: number): void {
   // The epoch files of a corrupt disk, or of another ensemble's disk, cannot be checked.
   if (view.isDamaged && !view.hasLostData) return;
+  // Only a standalone server leads epoch 0, and nobody follows it.
+  if (epoch === 0) return;
   // Find the epoch's leader by its ACKEPOCHs or, if it alone is a quorum and received none, by its establishment.
   const leader = ghost.promisedTo.get(epoch) ?? ghost.established.get(epoch);
   if (leader === undefined || leader === view.sid) return;

@@ -11,6 +11,7 @@ import { hashBytes } from '../base/trace.ts';
 import * as epochs from './epochs.ts';
 import { counterOfZxid, epochOfZxid } from '../ghost/ghost.ts';
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
+import { checkLabelsSent } from './labels.ts';
 import { LearnerSync } from './learner-sync.ts';
 import * as proposals from './proposals.ts';
 import { checkLeaderKey } from './session-key.ts';
@@ -143,6 +144,8 @@ export class WireAuditor implements NetworkWatcher {
       case 'followerInfo':
       case 'observerInfo':
         return epochs.introduced(ghost, learner, epochOfZxid(zxid));
+      case 'labels':
+        return checkLabelsSent(ghost, learner.sid, leader.sid, session.serveAt < Infinity);
       case 'ackEpoch':
         return epochs.promised(ghost, learner, leader.sid, session.epoch, readAckEpoch(packet.data), zxid);
       case 'ack':
@@ -176,6 +179,8 @@ export class WireAuditor implements NetworkWatcher {
         if (attempt?.isEstablished === false && epochOfZxid(packet.zxid) === attempt.epoch)
           epochs.establish(ghost, attempt);
         return;
+      case 'labels':
+        return checkLabelsSent(ghost, leader.sid, session.learner.sid, session.serveAt < Infinity);
       case 'upToDate':
         session.serveAt = end;
         if (attempt !== undefined && !attempt.isEstablished) epochs.establish(ghost, attempt);

@@ -5,7 +5,6 @@ import {
   ConfigFiles,
   Disk,
   PlainFiles,
-  PlainStorage,
   Shell,
   SnapshotCancelled,
   bootMember,
@@ -15,6 +14,7 @@ import {
   stamped,
 } from '@corral/core';
 import type {
+  DiskBudget,
   InputBody,
   MemberBoot,
   Moment,
@@ -34,6 +34,8 @@ import { SimNames } from '../network/dns.ts';
 import type { DiskOp, Machine } from '../machine/machine.ts';
 import type { Connection, End, NetPort } from '../network/pipe.ts';
 import { dataDir, historyDirs, hostOf, initializeFile, sidOfHost } from '../base/addresses.ts';
+import { labelProbe } from '../checkers/labels.ts';
+import { SimStorage, budgetOf } from './storage.ts';
 import { SimThreads } from './threads.ts';
 import type { World } from './world.ts';
 
@@ -63,7 +65,8 @@ export class SimProcess implements EndOwner, Time {
   readonly names: SimNames;
   readonly #world: World;
   readonly #owner: ProcessOwner;
-  readonly #storage: PlainStorage;
+  readonly #storage: SimStorage;
+  readonly #budget: DiskBudget | undefined;
   readonly #configs: ConfigFiles;
   readonly #shell: Shell;
   readonly #threads: SimThreads | undefined;
@@ -80,9 +83,11 @@ export class SimProcess implements EndOwner, Time {
     const { knobs, auditor } = world;
     if (knobs.threads > 0)
       this.#threads = new SimThreads(world, this, world.random.stream(`threads ${owner.sid} ${world.queue.now}`));
-    this.#storage = new PlainStorage(new PlainFiles(owner.disk), (change) => this.#schedule(change));
+    this.#storage = new SimStorage(new PlainFiles(owner.disk), (change) => this.#schedule(change), world.queue);
     this.#configs = new ConfigFiles(this.#storage.files, dataDir);
     const disk = new Disk(this.#storage, historyDirs);
+    if (knobs.diskBudgetBytes > 0)
+      this.#budget = budgetOf(disk, owner.disk, this, knobs, () => this.input({ kind: 'snapshotDue' }));
     this.#shell = new Shell({
       disk,
       time: this,
@@ -93,6 +98,7 @@ export class SimProcess implements EndOwner, Time {
       halted: (reason) => owner.stopped('halt', reason),
       noted: (note) => this.#noted(note),
       observer: {
+        labels: labelProbe(auditor.ghost, this.sid),
         recycled: (memory) => void memory.fill(0xdb),
         appending: (records) => {
           if (world.chance('newLogFile')) disk.roll();
@@ -100,7 +106,7 @@ export class SimProcess implements EndOwner, Time {
         },
         truncated: (zxid) => auditor.truncatedTo(this.sid, zxid),
         stored: (kind) => {
-          if (kind !== 'snapshot' || knobs.keepSnapshots === 0) return;
+          if (kind !== 'snapshot' || knobs.keepSnapshots === 0 || this.#budget !== undefined) return;
           disk.purge(knobs.keepSnapshots, (_error, gone = []) =>
             auditor.ghost.mark('old files are purged', gone.length > 0),
           );
@@ -134,6 +140,7 @@ export class SimProcess implements EndOwner, Time {
   start(): void {
     const { machine } = this;
     this.#shell.start();
+    this.#budget?.start();
     machine?.start(this.moment());
     this.#stepped(machine);
   }
@@ -142,6 +149,7 @@ export class SimProcess implements EndOwner, Time {
   end(): void {
     this.isAlive = false;
     this.#shell.stop();
+    this.#budget?.stop();
     this.machine = undefined;
   }
 
@@ -211,14 +219,16 @@ export class SimProcess implements EndOwner, Time {
     return crash !== undefined;
   }
 
-  snapshot(source: SnapshotSource): void {
+  /** Writes a snapshot, whose fsync takes `delayMs` longer. */
+  snapshot(source: SnapshotSource, delayMs = 0): void {
+    this.#storage.snapshotDelayMs = delayMs;
     this.#shell.disk.snapshot(source, (error) =>
       this.#world.auditor.ghost.mark('a synchronization cancels a snapshot', error instanceof SnapshotCancelled),
     );
   }
 
   get isDiskIdle(): boolean {
-    return this.#shell.disk.isIdle;
+    return this.#shell.disk.isIdle && this.#budget?.isIdle !== false;
   }
 
   get diskQueue(): number {

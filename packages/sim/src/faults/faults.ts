@@ -1,6 +1,7 @@
 // Injects the faults of a plan. Each returns a description, or undefined if it does not apply in the current state.
 
 import type { PacketName } from '@corral/protocol';
+import { labelsOf } from '../checkers/labels.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Primitive } from '../disk/disk.ts';
 import { Garbling } from '../network/garbling.ts';
@@ -165,6 +166,20 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     return `${node.name} gets the data of another ensemble`;
   },
   snapshot: ({ cluster, random, node }) => snapshotOnDemand(cluster, node, random.pick([30, 1000])),
+  rejoin: ({ cluster, random, node }) => {
+    const { network, queue, knobs } = cluster;
+    const ms = random.below(knobs.syncLimitMs);
+    if (snapshotOnDemand(cluster, node, 1000, ms + random.below(knobs.initLimitMs)) === undefined) return undefined;
+    network.isolate(node.sid, 'atOnce');
+    queue.after(ms, () => network.heal());
+    return `${node.name} is cut off for ${ms} ms, and rejoins during a slow snapshot`;
+  },
+  labels: ({ cluster, random }) => {
+    for (const { sid, process } of cluster.nodes.values())
+      if (!cluster.auditor.ghost.apache.has(sid))
+        process?.input({ kind: 'sendLabels', data: labelsOf(sid, random.between(1, 300)), to: () => true });
+    return 'every server sends the labels of its clients';
+  },
   readOnly: ({ cluster, random, node }) => serveReadOnly(cluster, cluster.leaders.at(0) ?? node, random),
   moveSession: ({ cluster, random }) => moveSession(cluster, random),
 

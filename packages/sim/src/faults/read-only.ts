@@ -17,13 +17,14 @@ export function snapshotOnDemand(
   { auditor }: Cluster,
   { process, sid, name }: SimNode,
   chunkBytes: number,
+  syncMs = 0,
 ): string | undefined {
   const machine = process?.machine;
   if (process === undefined || process.isPaused || !(machine?.isServing === true || machine?.isReadOnly === true))
     return undefined;
   const source = machine.snapshotSource();
   if (machine.isReadOnly === true) auditor.ghost.server(sid).readOnlySnapshots.add(source.zxid);
-  process.snapshot(inChunks(source, chunkBytes));
+  process.snapshot(inChunks(source, chunkBytes), syncMs);
   return `an operator requests a snapshot of ${name}`;
 }
 
@@ -58,7 +59,9 @@ export function serveReadOnly(cluster: Cluster, node: SimNode, random: Random): 
         port === 'election' && !toAcceptor.isEnding && [dialer, acceptor].includes(node.sid),
     );
   cluster.runUntil(isConnected, readOnlyAfterMs);
-  snapshotOnDemand(cluster, node, random.pick([4, 8, 100]));
+  // A TRUNC or SNAP meets the snapshot between two chunks, or after the last one, when it cannot be cancelled.
+  if (random.chance(50)) snapshotOnDemand(cluster, node, random.pick([4, 8, 100]));
+  else snapshotOnDemand(cluster, node, 1 << 16, random.below(knobs.initLimitMs));
   if (cluster.runUntil(() => node.process?.machine?.isReadOnly !== true, readOnlyAfterMs) && reader.isReadOnly) {
     // Checks only the reply to this new read: earlier replies may still be in flight.
     const probe = { kind: 'get', path: '/a' } as const;

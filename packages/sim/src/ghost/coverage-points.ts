@@ -105,7 +105,7 @@ export const marks = [
   'a server does not start on a failing disk',
   // Coverage points for injected faults, one per kind.
   ...['fault kill', 'fault power', 'fault crashPoint', 'fault killPoint', 'fault allDown', 'fault wipe', 'fault pause'],
-  ...['fault oldData', 'fault blockPort'],
+  ...['fault oldData', 'fault blockPort', 'fault rejoin', 'labels arrive'],
   ...['fault garble', 'fault namesFail', 'fault snapshot', 'fault readOnly'],
   'a lost file is harmless',
   'a lost file costs the vote',
@@ -115,6 +115,11 @@ export const marks = [
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
+  // Coverage points for the operator's procedures.
+  ...['procedure growStandalone', 'procedure editMembers', 'procedure reconfigure', 'procedure replaceDisks'],
+  ...['procedure restoreFiles', 'procedure restoreBackup', 'procedure leaveUnattended'],
+  ...['a disk hangs while leading', 'a disk hangs while following', 'a disk hangs while observing'],
+  'a disk hangs while standalone',
   // Coverage points for the types and outcomes of transactions.
   ...['txn create', 'txn delete', 'txn setData', 'txn multi', 'txn error', 'txn createSession', 'txn closeSession'],
   'a multi fails at its first part',

@@ -26,6 +26,10 @@ export interface Features {
   readonly xidsRestart: number;
   /** 1: Corral servers and model clients use ClickHouse Keeper's extensions. 2: all but server 2 do. */
   readonly keeper: number;
+  /** If positive, the size limit of snapshots and logs. It replaces the purge after each snapshot. */
+  readonly diskBudgetBytes: number;
+  /** If positive, the limit in bytes of the history in memory, and of the requests in flight. */
+  readonly queueBytes: number;
   /** Size limits of a request and a transaction, in bytes. Model clients test these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
@@ -44,6 +48,8 @@ export const noFeatures: Features = {
   readOnly: 0,
   xidsRestart: 0,
   keeper: 0,
+  diskBudgetBytes: 0,
+  queueBytes: 0,
   frameBytesMax: 1_048_575,
   txnBytesMax: 2_097_150,
 };
@@ -71,6 +77,7 @@ export function drawFeatures(random: Random): Features {
     ...(random.chance(15) && { accessRules: 1 }),
     ...(random.chance(12) && { readOnly: 1 }),
     ...(random.chance(30) && { xidsRestart: 1 }),
+    ...(random.chance(6) && { diskBudgetBytes: random.pick([2000, 8000]) }),
   };
 }
 

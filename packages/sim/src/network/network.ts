@@ -53,7 +53,7 @@ export class Network {
   readonly #cuts = new Set<string>();
   readonly #stalls = new Set<string>();
   readonly #blockedPorts = new Set<string>();
-  readonly #narrow = new Map<string, number>();
+  readonly #narrow = new Map<string, { readonly bytes: number; readonly delayMs: number }>();
   readonly windowBytes: number;
   #nextId = 1;
 
@@ -92,9 +92,13 @@ export class Network {
     this.#stalls.add(`${from}>${to}`);
   }
 
-  /** Limits each delivery on the link `from` -> `to` to at most `bytes` bytes. */
-  narrow(from: number, to: number, bytes: number): void {
-    this.#narrow.set(`${from}>${to}`, bytes);
+  /** Limits each delivery on the link `from` -> `to` to at most `bytes` bytes, which take `delayMs` longer. */
+  narrow(from: number, to: number, bytes: number, delayMs = 0): void {
+    this.#narrow.set(`${from}>${to}`, { bytes, delayMs });
+  }
+
+  #narrowing({ from, to }: Pipe): { readonly bytes: number; readonly delayMs: number } | undefined {
+    return this.#narrow.size === 0 ? undefined : this.#narrow.get(`${from}>${to}`);
   }
 
   /** Partitions a server from all others. `atOnce` also resets its connections. */
@@ -263,7 +267,8 @@ export class Network {
   #pump(pipe: Pipe): void {
     if (pipe.isScheduled || pipe.isOver || !pipe.hasWork || this.#isBlocked(pipe)) return;
     pipe.isScheduled = true;
-    this.#queue.after(this.#scheduler.delay(linkActor(pipe.from, pipe.to), 'network'), () => {
+    const extraMs = this.#narrowing(pipe)?.delayMs ?? 0;
+    this.#queue.after(this.#scheduler.delay(linkActor(pipe.from, pipe.to), 'network') + extraMs, () => {
       pipe.isScheduled = false;
       this.#deliver(pipe);
     });
@@ -289,7 +294,7 @@ export class Network {
   }
 
   #deliverBytes(pipe: Pipe): void {
-    const narrow = this.#narrow.size === 0 ? Infinity : (this.#narrow.get(`${pipe.from}>${pipe.to}`) ?? Infinity);
+    const narrow = this.#narrowing(pipe)?.bytes ?? Infinity;
     const available = Math.min(pipe.waiting, pipe.heldAt(this.holds) - pipe.delivered, narrow);
     const count = this.#random.chance(this.splitPercent) ? this.#random.between(1, available) : available;
     const before = this.backlog(pipe);

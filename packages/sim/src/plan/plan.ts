@@ -22,7 +22,7 @@ export type FaultKind =
     )
   | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow' | 'blockPort')
   | ('syncFails' | 'ioError' | 'full' | 'stuckDisk' | 'slowDisk' | 'rot')
-  | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession')
+  | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession' | 'rejoin' | 'labels')
   | ('start' | 'healNetwork');
 
 /** The kinds of client requests that the plan of a random run can contain. */
@@ -79,6 +79,8 @@ const faultGroups: readonly Group[] = [
   { name: 'garble', kinds: ['garble'], runs: 6, most: 1, least: 1, isLate: true },
   { name: 'names', kinds: ['namesFail'], runs: 10, most: 4, least: 1 },
   { name: 'snapshot', kinds: ['snapshot'], runs: 10, most: 2, least: 1 },
+  { name: 'rejoin', kinds: ['rejoin'], runs: 6, most: 1, least: 1, at: ['proposal'] },
+  { name: 'labels', kinds: ['labels'], runs: 15, most: 10, least: 2 },
   { name: 'readOnly', kinds: ['readOnly'], runs: 50, most: 1, least: 1, at: ['proposal'] },
   { name: 'move', kinds: ['moveSession'], runs: 8, most: 2, least: 1 },
   { name: 'mend', kinds: ['start', 'healNetwork'], runs: 100, most: 8 },

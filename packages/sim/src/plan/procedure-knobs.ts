@@ -7,15 +7,24 @@ import type { Knobs } from '../knobs/knobs.ts';
 /** Every procedure assumes Corral servers, majority quorums, and epochs that only a fault ends. */
 const plain = { drill: 0, apache: 0, groups: 0, counterMax: plainKnobs.counterMax, sequencesLeft: 0 };
 const three = { ...plain, voters: 3, reconfigs: 0, joiners: 0 };
+/** Limits that a few dozen writes exceed. Only the disk budget causes snapshots. */
+const smallLimits = {
+  queueBytes: 1024,
+  windowBytes: 100,
+  diskBudgetBytes: 16_000,
+  keepSnapshots: 1,
+  snapCount: 100_000,
+};
 
 /** The knob `procedure` is a 1-based index into this list. */
 const procedures = [
   { name: 'growStandalone', percent: 0, needs: { ...three, observers: 0, localSessions: 0 } },
-  { name: 'editMembers', percent: 0, needs: { ...three, observers: 0, joiners: 2 } },
-  { name: 'reconfigure', percent: 0, needs: { ...three, reconfigs: 1, joiners: 1 } },
-  { name: 'replaceDisks', percent: 0, needs: three },
+  { name: 'editMembers', percent: 1, needs: { ...three, observers: 0, joiners: 2 } },
+  { name: 'reconfigure', percent: 1, needs: { ...three, reconfigs: 1, joiners: 1 } },
+  { name: 'replaceDisks', percent: 1, needs: three },
   { name: 'restoreFiles', percent: 0, needs: three },
-  { name: 'restoreBackup', percent: 0, needs: { ...plain, reconfigs: 0, joiners: 0 } },
+  { name: 'restoreBackup', percent: 1, needs: { ...plain, reconfigs: 0, joiners: 0 } },
+  { name: 'leaveUnattended', percent: 0, needs: { ...three, ...smallLimits, observers: 1 } },
 ] as const;
 
 export type ProcedureName = (typeof procedures)[number]['name'];

@@ -15,7 +15,18 @@ const moments: readonly PacketName[] = ['followerInfo', 'ackEpoch', 'diff', 'sna
 /** Faults that destroy no data. */
 const faults: readonly FaultKind[] = [
   ...(['kill', 'power', 'crashPoint', 'killPoint', 'allDown', 'pause', 'ioError', 'stuckDisk', 'slowDisk'] as const),
-  ...(['blockPort', 'blockPort', 'blockPort', 'cut', 'oneWay', 'isolate', 'reset', 'narrow', 'snapshot'] as const),
+  ...([
+    'blockPort',
+    'blockPort',
+    'blockPort',
+    'cut',
+    'oneWay',
+    'isolate',
+    'reset',
+    'narrow',
+    'snapshot',
+    'labels',
+  ] as const),
 ];
 
 export class Operator extends Drill {

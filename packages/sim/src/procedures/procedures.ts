@@ -7,6 +7,7 @@ import { editMembers, reconfigure, replaceDisks } from './membership.ts';
 import { Operator } from './operator.ts';
 import { restoreBackup, restoreFiles } from './restore.ts';
 import { growStandalone } from './standalone.ts';
+import { leaveUnattended } from './unattended.ts';
 
 const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> = {
   growStandalone,
@@ -15,6 +16,7 @@ const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> 
   replaceDisks,
   restoreFiles,
   restoreBackup,
+  leaveUnattended,
 };
 
 export function runProcedure(name: ProcedureName, cluster: Cluster, random: Random): void {

@@ -1,0 +1,71 @@
+// A process's storage on the simulated disk, and its disk budget.
+
+import { DiskBudget, PlainStorage, logFilesIn, snapshotsIn } from '@corral/core';
+import type { Disk, DiskUsage, NamedFile, NewFile, PlainFiles, Schedule, Task, Time } from '@corral/core';
+import { dataDir } from '../base/addresses.ts';
+import type { SimDisk } from '../disk/disk.ts';
+import type { EventQueue } from '../events.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+
+export class SimStorage extends PlainStorage {
+  /** Extra time for the fsync of the next snapshot. Other operations overtake it, as with a separate `dataLogDir`. */
+  snapshotDelayMs = 0;
+  readonly #queue: EventQueue;
+
+  constructor(files: PlainFiles, schedule: Schedule, queue: EventQueue) {
+    super(files, schedule);
+    this.#queue = queue;
+  }
+
+  override create(path: string): Task<NewFile> {
+    const [create, ms] = [super.create(path), this.snapshotDelayMs];
+    if (ms === 0 || !path.includes('/snapshot.')) return create;
+    this.snapshotDelayMs = 0;
+    const slow = (file: NewFile): NewFile => ({
+      ...file,
+      sync: () => (done) => void this.#queue.after(ms, () => file.sync()(done)),
+    });
+    return (done) => create((error, file) => done(error, file && slow(file)));
+  }
+}
+
+export function usageOf(disk: SimDisk): DiskUsage {
+  const names = disk.list(dataDir);
+  const measure = ({ name, zxid }: NamedFile): DiskUsage['logs'][number] => ({
+    zxid,
+    bytes: disk.size(`${dataDir}/${name}`),
+    modified: 0,
+  });
+  return {
+    snapshots: snapshotsIn(names).map(measure),
+    logs: logFilesIn(names).map(measure),
+    labels: [],
+    temporaryBytes: 0,
+    asides: [],
+    snapVolume: { bytes: Infinity, freeBytes: Infinity },
+    logVolume: undefined,
+  };
+}
+
+/** The production budget, with the limit `diskBudgetBytes`. It does not see directories that were set aside. */
+export function budgetOf(
+  disk: Disk,
+  files: SimDisk,
+  time: Time,
+  knobs: Knobs,
+  requestSnapshot: () => void,
+): DiskBudget {
+  const [keep, bytesMax] = [Math.max(1, knobs.keepSnapshots), knobs.diskBudgetBytes];
+  return new DiskBudget({
+    disk,
+    time,
+    requestSnapshot,
+    jitter: 0,
+    policy: () => ({ keep, keepMin: keep, retainMs: Infinity, bytesMax, paceBytes: bytesMax, logBytesMin: 256 }),
+    survey: (done) => disk.storage.pause(() => done(undefined, usageOf(files))),
+    treeBytes: () => 0,
+    isServing: () => false,
+    removeAside: () => disk.storage.pause,
+    report: () => undefined,
+  });
+}
