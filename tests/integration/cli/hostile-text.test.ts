@@ -105,7 +105,7 @@ function linesOf(files: readonly string[]): string[][] {
   const location = join(directory, `backups${evil}`);
   const asked = [
     'srvr', 'mntr', 'cons', 'conf', 'envi', 'ruok', 'wchs', 'watchers', 'sessions', 'top --count 1', 'ping --count 1',
-    'doctor', 'cluster status', 'cluster initialize', 'cluster accept-config 0x1', 'migrate plan', 'migrate status', 'migrate check',
+    'doctor', 'cluster status', 'cluster initialize', 'cluster recover', 'cluster accept-config 0x1', 'migrate plan', 'migrate status', 'migrate check',
   ].flatMap((line) => [`${line} -s ${word}`, `${line} --admin ${admin}`, line]); // prettier-ignore
   const split = [
     ...asked,

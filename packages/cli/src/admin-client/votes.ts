@@ -1,10 +1,20 @@
 // Queries whether a member may vote and why it is in no quorum. The client port is tried first, since an AdminServer
 // usually listens on loopback only.
 
+import { lookup } from 'node:dns/promises';
+import { networkInterfaces } from 'node:os';
 import { askCommand, fourLetterWord, objectsIn, readAnswer, reasonOf, textOf } from '@corral/server/cluster';
 import type { Answer, Port } from '@corral/server/cluster';
-import { formatHostPort } from '@corral/protocol';
+import { EnsembleConfigError, formatHostPort, parseEnsembleConfig } from '@corral/protocol';
+import type { EnsembleConfig } from '@corral/protocol';
 import { defaultPort, failureOf } from './servers.ts';
+
+/** The last zxid and the currentEpoch that a member votes with, or would after a repair with these losses. */
+export interface History {
+  readonly zxid: number;
+  readonly epoch: number;
+  readonly losses: readonly string[];
+}
 
 export interface Vote {
   readonly id: number;
@@ -17,6 +27,12 @@ export interface Vote {
   readonly hasVote: boolean;
   readonly hasData: boolean;
   readonly historyId: string | null;
+  /** Changes with every start of the server. */
+  readonly startId: string;
+  /** The committed configuration, then that of an unfinished reconfiguration. Empty for an older release. */
+  readonly configs: readonly EnsembleConfig[];
+  /** A string says why the vote cannot be restored. Undefined while the member reads its files. */
+  readonly history: History | string | undefined;
   readonly leader: number | undefined;
   readonly obstacles: readonly { readonly kind: string; readonly reason: string; readonly repair: string }[];
 }
@@ -60,10 +76,65 @@ async function voteAtUsualAdminPort(endpoint: Port, timeoutMs: number): Promise<
   return { at, failure, isForbidden: true };
 }
 
+/** Retries without TLS: a member with both client ports lists only the plaintext one in the configuration. */
+export async function voteAtMember(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
+  const reply = await voteAtClientPort(endpoint, timeoutMs);
+  if (isVote(reply) || reply.isForbidden === true || endpoint.tls === undefined) return reply;
+  return voteAtClientPort({ ...endpoint, tls: undefined }, timeoutMs);
+}
+
+/**
+ * The member's AdminServer, or advice if this machine cannot reach it. Verifies the server behind the port, because a
+ * port mapping could send the credentials to another one.
+ */
+export async function verifiedAdmin(
+  { id, admin, clientPorts, startId }: Vote,
+  timeoutMs: number,
+): Promise<Port | string> {
+  if (admin === undefined)
+    return `server ${id} reports no AdminServer: set admin.enableServer=true, or name it with --admin`;
+  const isSame = (reply: Vote | NoAnswer): boolean =>
+    isVote(reply) && reply.id === id && reply.startId === startId && reply.clientPorts.join() === clientPorts.join();
+  const reply = await voteAtAdminPort(admin, timeoutMs);
+  if (isSame(reply)) return admin;
+  const loopback = { ...admin, host: 'localhost' };
+  if ((await isThisMachine(admin.host)) && isSame(await voteAtAdminPort(loopback, timeoutMs))) return loopback;
+  return (
+    `the AdminServer of server ${id} is not at ${reply.at}: ${isVote(reply) ? 'another server answers' : reply.failure}. ` +
+    `Use --admin, or run this command on the machine of server ${id}`
+  );
+}
+
+async function isThisMachine(host: string): Promise<boolean> {
+  const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+  const found = await lookup(host, { all: true }).catch(() => []);
+  return found.some(({ address }) => own.includes(address) || address.startsWith('127.'));
+}
+
+const line = (value: unknown): string => (textOf(value) ?? '').replaceAll(/\p{Cc}/gu, ' ');
+
+function readConfigs(texts: unknown): EnsembleConfig[] {
+  try {
+    return Array.isArray(texts) ? texts.map((text) => parseEnsembleConfig(textOf(text) ?? '')) : [];
+  } catch (error) {
+    if (error instanceof EnsembleConfigError) return [];
+    throw error;
+  }
+}
+
+function readHistory(value: unknown): Vote['history'] {
+  const fields = objectsIn<'zxid' | 'epoch' | 'losses' | 'error'>([value]).at(0);
+  if (fields === undefined) return undefined;
+  const { epoch, losses, error } = fields;
+  const zxid = Number(textOf(fields.zxid) ?? NaN);
+  if (!Number.isSafeInteger(zxid) || typeof epoch !== 'number' || !Array.isArray(losses))
+    return line(error) || 'invalid response';
+  return { zxid, epoch, losses: losses.map(line) };
+}
+
 function readVote(answer: Answer<'vote'>, at: string, admin: Port | undefined): Vote | undefined {
   const { server_id: id, leader_id: leader, client_ports: ports } = answer;
   if (typeof id !== 'number' || typeof answer.has_data !== 'boolean') return undefined;
-  const line = (value: unknown): string => (textOf(value) ?? '').replaceAll(/\p{Cc}/gu, ' ');
   return {
     id,
     at,
@@ -73,6 +144,9 @@ function readVote(answer: Answer<'vote'>, at: string, admin: Port | undefined): 
     hasVote: answer.has_vote === true,
     hasData: answer.has_data,
     historyId: line(answer.history_id) || null,
+    startId: line(answer.start_id),
+    configs: readConfigs(answer.configs),
+    history: readHistory(answer.history),
     leader: typeof leader === 'number' && leader >= 0 ? leader : undefined,
     obstacles: objectsIn<'kind' | 'reason' | 'repair'>(answer.obstacles).map(({ kind, reason, repair }) => ({
       kind: line(kind),

@@ -4,7 +4,7 @@ import { parseAddress } from '@corral/client';
 import type { ClusterStatus, Finding } from '@corral/server/cluster';
 import { adminAddresses } from '../admin-client/servers.ts';
 import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
-import { isVote, voteAtAdminPort, voteAtClientPort } from '../admin-client/votes.ts';
+import { isVote, voteAtAdminPort, voteAtMember } from '../admin-client/votes.ts';
 import type { NoAnswer, Vote } from '../admin-client/votes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 
@@ -16,14 +16,8 @@ export async function obstacleFindings(
   const servers = serversOf(target);
   const queryMs = Math.min(timeout, queryTimeoutMs);
   const tls = servers.endpoints.at(0)?.tls;
-  const ask = async (address: string): Promise<Vote | NoAnswer> => {
-    const [endpoint] = parseAddress(address).endpoints;
-    const reply = await voteAtClientPort({ ...endpoint, tls }, queryMs);
-    // Retry without TLS: a member with both client ports lists only the plaintext one in the configuration.
-    return isVote(reply) || reply.isForbidden === true || tls === undefined
-      ? reply
-      : voteAtClientPort(endpoint, queryMs);
-  };
+  const ask = (address: string): Promise<Vote | NoAnswer> =>
+    voteAtMember({ ...parseAddress(address).endpoints[0], tls }, queryMs);
   const waiting = members.filter(({ state, role }) => state === 'not serving' || role === 'read-only');
   const reply = await Promise.all(
     admin === undefined
@@ -42,18 +36,39 @@ export async function obstacleFindings(
         ],
   );
   const votes = reply.filter(isVote);
-  return [...reasons(votes, admin === undefined ? '--server' : '--admin'), ...histories(votes), ...unasked];
+  const flag = admin === undefined ? '--server' : '--admin';
+  const all = `${flag} ${admin ?? [...new Set([...votes.map(({ at }) => at), ...members.map(({ address }) => address)])].join()}`;
+  const hasLeader = members.some(({ role }) => role === 'leader' || role === 'follower');
+  const needsRecovery = !hasLeader && votes.some(({ obstacles }) => obstacles.some(advisesRecovery));
+  const overall = historyConflict(votes) ?? (needsRecovery ? recovery(all) : undefined);
+  return [...reasons(votes, flag), ...unasked, ...(overall === undefined ? [] : [overall])];
 }
 
+const advisesRecovery = ({ repair }: Vote['obstacles'][number]): boolean => repair.includes('`corral cluster recover');
+
+const recovery = (servers: string): Finding => ({
+  level: 'problem',
+  text: 'too few of the running members have a vote to elect a leader',
+  advice:
+    `Start every member that is down. If no quorum forms, run \`corral cluster recover ${servers}\`, which shows ` +
+    'what may be lost and asks before it changes anything',
+});
+
 /**
- * Lists each server's reasons for not joining a quorum. Adds server addresses to suggested `corral cluster` commands.
+ * Lists each server's reasons for not joining a quorum. Adds server addresses to suggested `corral cluster` commands,
+ * except for `recover`, which is advised once for the ensemble.
  */
 const reasons = (votes: readonly Vote[], flag: string): Finding[] =>
   votes.flatMap(({ id, at, obstacles }) =>
-    obstacles.map(({ kind, reason, repair }): Finding => {
+    obstacles.map((obstacle): Finding => {
+      const { kind, reason, repair } = obstacle;
       const addresses = kind === 'newerConfig' ? at : votes.map((vote) => vote.at).join();
       const advice = repair.replace(/`corral cluster [^`]+/, (command) => `${command} ${flag} ${addresses}`);
-      return { level: 'problem', text: `server ${id} (${at}): ${reason}`, advice };
+      return {
+        level: 'problem',
+        text: `server ${id} (${at}): ${reason}`,
+        ...(!advisesRecovery(obstacle) && { advice }),
+      };
     }),
   );
 
@@ -61,16 +76,16 @@ const reasons = (votes: readonly Vote[], flag: string): Finding[] =>
  * Reports servers whose data comes from different ensembles (their history ids differ). Until one history has a quorum,
  * no server can know which data is wrong.
  */
-function histories(votes: readonly Vote[]): Finding[] {
-  const known = votes.filter(({ historyId, hasVote }) => hasVote && historyId !== null);
-  if (new Set(known.map(({ historyId }) => historyId)).size < 2) return [];
+export function historyConflict(
+  votes: readonly Pick<Vote, 'id' | 'historyId'>[],
+): (Finding & { readonly advice: string }) | undefined {
+  const known = votes.filter(({ historyId }) => historyId !== null);
+  if (new Set(known.map(({ historyId }) => historyId)).size < 2) return undefined;
   const ids = known.map(({ id, historyId }) => `${historyId} on server ${id}`).join(', ');
-  return [
-    {
-      level: 'problem',
-      text: `the servers have the data of different ensembles, and form no quorum together: the history id is ${ids}`,
-      advice:
-        'Stop each server whose data is not wanted, move version-2 out of dataDir and dataLogDir, and start it again',
-    },
-  ];
+  return {
+    level: 'problem',
+    text: `the servers have the data of different ensembles, and form no quorum together: the history id is ${ids}`,
+    advice:
+      'Stop each server whose data is not wanted, move version-2 out of dataDir and dataLogDir, and start it again',
+  };
 }

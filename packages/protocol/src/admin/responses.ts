@@ -181,6 +181,8 @@ export type AdminAnswers = {
     }[];
   };
   readonly restore: { readonly last_zxid: number };
+  /** Corral-only command: the history with which a member votes after its restart. */
+  readonly restore_vote: { readonly server_id: number } & VotingHistory;
   readonly ruok: Nothing;
   readonly server_stats: ServerStats;
   /** Not in Apache. `view` is the `SessionView` of the HTTP API, whose schema describes it. */
@@ -211,6 +213,12 @@ export type AdminAnswers = {
     readonly has_vote: boolean;
     readonly has_data: boolean;
     readonly history_id: string | null;
+    /** Changes with every start; null for an embedded server. */
+    readonly start_id: string | null;
+    /** The committed configuration, then that of an unfinished reconfiguration. */
+    readonly configs: readonly string[];
+    /** What the member votes with, or would after `restore_vote`. Null until it has read its files: ask again. */
+    readonly history: VotingHistory | { readonly error: string } | null;
     readonly leader_id: number;
     readonly obstacles: readonly { readonly kind: string; readonly reason: string; readonly repair: string }[];
   };
@@ -253,3 +261,5 @@ export type AdminAnswers = {
 };
 
 export type AdminCommandName = keyof AdminAnswers;
+
+type VotingHistory = Readonly<{ zxid: string; epoch: number; losses: readonly string[] }>;

@@ -4,11 +4,11 @@ import * as path from 'node:path';
 import { appendRecord, bootMember, logFileHeader, snapshotOf } from '@corral/core';
 import { JuteWriter, zxidOf } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { newState, tryStartup, voteFindings } from './doctor-vote.ts';
 import { directoriesOf } from './doctor.ts';
 import { NodeFiles } from '../storage/node-files.ts';
-import { restoreVote } from './restore-vote.ts';
+import { planVote, restoreVote } from './restore-vote.ts';
 
 const last = zxidOf(3, 1);
 
@@ -72,6 +72,26 @@ test('a tree that does not match its digests is accepted, and that is reported',
   const { noVote, state, epochs } = boot();
   expect(epochs.current, 'below that of every intact member with this transaction').toBe(2);
   expect([noVote, state.digestMismatches, state.tree.lastZxid]).toEqual([[], 0, last]);
+});
+
+test('a tree that differed from another member loses against an intact one', () => {
+  const { directories } = member();
+  expect([false, true].map((hasDiffered) => planVote(directories, 'now', { hasDiffered }).epoch)).toEqual([3, 2]);
+});
+
+test('a start between the return of the logs and of the snapshots loses neither', () => {
+  const { directories, at, boot } = member();
+  fs.writeFileSync(at('currentEpoch'), 'x');
+  boot();
+  const rename = vi.spyOn(NodeFiles.prototype, 'rename').mockImplementation((from, to) => {
+    if (to === at('snapshot.0')) throw new Error('interrupted');
+    fs.renameSync(from, to);
+  });
+  expect(() => planVote(directories, 'now').apply()).toThrow('interrupted');
+  rename.mockRestore();
+  expect(boot().noVote).toContain('setAside');
+  planVote(directories, 'now').apply();
+  expect(boot()).toMatchObject({ noVote: [], result: { lastZxid: last } });
 });
 
 test('logs in a directory that was not named are not given up', async () => {

@@ -4,6 +4,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import * as path from 'node:path';
 import {
+  epochMarks,
   isSetAside,
   logFilesIn,
   recover,
@@ -12,8 +13,9 @@ import {
   snapshotsIn,
   writeEpochFile,
 } from '@corral/core';
+import type { RestoredState } from '@corral/core';
 import { epochMax, epochOf, formatZxid } from '@corral/protocol';
-import type { Zxid } from '@corral/protocol';
+import type { Acl, Zxid } from '@corral/protocol';
 import { lockDataDirs } from '../storage/data-lock.ts';
 import { planRepair } from './doctor-repair.ts';
 import type { Repair, RepairOptions } from './doctor-repair.ts';
@@ -49,14 +51,53 @@ export async function restoreVote(
     if (tryStartup(directories)?.noVote.length === 0)
       return { actions: [], losses: [], diagnosis: diagnose(directories) };
     const plan = new VotePlan(directories, files, dryRun).make(stamp);
-    if (!dryRun && plan.diagnosis.starts) files.apply();
-    return plan;
+    const { starts, lastZxid } = plan.diagnosis;
+    if (!starts || lastZxid === undefined) return plan;
+    if (!dryRun) files.apply();
+    const later = `any transaction after ${formatZxid(lastZxid)} that no member of the next quorum has`;
+    return { ...plan, losses: [...plan.losses, later] };
   } finally {
     unlock?.();
   }
 }
 
+export interface VoteTerms {
+  /** A lower bound for currentEpoch. */
+  readonly epochMin?: number;
+  /** The tree differed from another member's, which the files may not show. */
+  readonly hasDiffered?: boolean;
+}
+
+export interface PlannedVote {
+  readonly repair: Repair;
+  /** The last zxid and the currentEpoch after the repair. */
+  readonly zxid: Zxid;
+  readonly epoch: number;
+  /** The ACL of the remaining tree's root; undefined if there is no tree, or access rules restrict it further. */
+  readonly rootAcl: readonly Acl[] | undefined;
+  /** Changes the files. The caller must hold the lock of the directories. */
+  apply(): void;
+}
+
+/**
+ * Plans the same repair for a member that is known to have no vote, and may still be running. Set-aside files that no
+ * repair makes readable stay where they are, and the member votes without data. Throws if it could not start.
+ */
+export function planVote(directories: DataDirectories, stamp: string, terms: VoteTerms = {}): PlannedVote {
+  for (const movesBack of [true, false]) {
+    const files = new PlannedFiles(new NodeFiles());
+    const plan = new VotePlan(directories, files, false);
+    const repair = plan.make(stamp, terms, movesBack);
+    const { starts, lastZxid: zxid } = repair.diagnosis;
+    if (starts && zxid !== undefined)
+      return { repair, zxid, epoch: plan.currentEpoch, rootAcl: plan.rootAcl, apply: () => files.apply() };
+  }
+  throw new Error(`no repair makes ${directories.dataDir} readable; corral doctor --data-dir shows why`);
+}
+
 class VotePlan {
+  currentEpoch = 0;
+  rootAcl: readonly Acl[] | undefined;
   readonly #directories: DataDirectories;
   readonly #dirs: ReturnType<typeof directoriesOf>;
   readonly #files: PlannedFiles;
@@ -71,23 +112,27 @@ class VotePlan {
     this.#dryRun = dryRun;
   }
 
-  make(stamp: string): Repair {
+  make(stamp: string, { epochMin = 0, hasDiffered = false }: VoteTerms = {}, movesBack = true): Repair {
     const [files, directories] = [this.#files, this.#directories];
-    if (isSetAside(files, this.#dirs.snapDir)) this.#moveBack();
+    if (movesBack && isSetAside(files, this.#dirs.snapDir)) this.#moveBack();
     if (directories.dataLogDir === undefined && logFilesIn(files.list(this.#dirs.logDir)).length === 0)
       throw new Error(
         `${directories.dataDir} has no transaction logs: name the dataLogDir with --data-log-dir, even if it is the same directory`,
       );
     if (isSetAside(files, this.#dirs.snapDir) && isEmpty(files, directories))
-      this.#losses.push('all data of this member: no damaged-* directory has a snapshot');
+      this.#losses.push('all data of this member: no damaged-* directory has a usable snapshot');
     const { actions, losses, diagnosis } = planRepair(directories, files, stamp, this.#dryRun);
     const { lastZxid } = diagnosis;
     if (lastZxid === undefined) return { actions: [], losses: [], diagnosis };
     this.#actions.push(...actions);
-    this.#losses.push(...losses, `any transaction after ${formatZxid(lastZxid)} that no member of the next quorum has`);
+    this.#losses.push(...losses);
     const hasData = !isEmpty(files, directories);
     if (!hasData) this.#write(initializeFileOf(directories), new Uint8Array());
-    this.#writeEpochs(lastZxid, hasData && this.#acceptDigests());
+    const state = hasData ? recover(files, { ...this.#dirs, readOnly: true }, newState).target : undefined;
+    if (state?.access.isEnabled === false) this.rootAcl = state.tree.acl(0);
+    const hasDiverged = state?.hasDiverged === true;
+    if (hasDiverged) this.#acceptDigests(state, lastZxid);
+    this.#writeEpochs(lastZxid, hasDiverged || hasDiffered, epochMin);
     return { actions: this.#actions, losses: this.#losses, diagnosis: diagnose(directories, files) };
   }
 
@@ -104,6 +149,8 @@ class VotePlan {
     );
     if (all.length > 0 && !existsSync(path.join(logDir, all.at(-1)!)))
       throw new Error(`${logDir} has no ${all.at(-1)}: check --data-log-dir, or create it empty if the logs are lost`);
+    // A start after an interruption then sets the files aside again, instead of taking some of them for the history.
+    writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isBeingSetAside);
     for (const [dir, filesIn] of [
       [logDir, logFilesIn],
       [snapDir, snapshotsIn],
@@ -117,30 +164,27 @@ class VotePlan {
         }
   }
 
-  /** On a digest mismatch, writes a snapshot so that recovery skips the mismatching records. Returns whether it did. */
-  #acceptDigests(): boolean {
-    const { target: state, lastZxid } = recover(this.#files, { ...this.#dirs, readOnly: true }, newState);
-    if (!state.hasDiverged) return false;
+  /** Writes a snapshot, so that recovery skips the records whose digests do not match. */
+  #acceptDigests(state: RestoredState, lastZxid: Zxid): void {
     const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true });
     const chunks: Uint8Array[] = [];
     for (let chunk = source.next(); chunk !== null; chunk = source.next()) chunks.push(Buffer.from(chunk));
     this.#write(path.join(this.#dirs.snapDir, snapshotFileName(lastZxid)), Buffer.concat(chunks));
     this.#losses.push('unknown changes: the tree does not match the digests in the log, and is accepted as it is');
-    return true;
   }
 
   /**
    * Writes the epoch files. acceptedEpoch never decreases. currentEpoch is at most the epoch of the last zxid, so that
-   * a member with a longer history wins elections.
+   * a member with a longer history wins elections, unless the caller has compared the members and gives `epochMin`.
    */
-  #writeEpochs(lastZxid: Zxid, hasDiverged: boolean): void {
+  #writeEpochs(lastZxid: Zxid, hasDiverged: boolean, epochMin: number): void {
     const present = epochFilesIn(this.#files, this.#dirs.snapDir);
     if (present.length === 0 && isEmpty(this.#files, this.#directories)) return;
     // A diverged tree must lose the election against an intact member of the same epoch.
-    const currentEpoch = Math.max(0, epochOf(lastZxid) - Number(hasDiverged));
+    const currentEpoch = (this.currentEpoch = Math.max(epochMin, epochOf(lastZxid) - Number(hasDiverged)));
     const values = {
       currentEpoch,
-      acceptedEpoch: Math.max(epochOf(lastZxid), ...present.map((name) => this.#epoch(name) ?? 0)),
+      acceptedEpoch: Math.max(epochMin, epochOf(lastZxid), ...present.map((name) => this.#epoch(name) ?? 0)),
     };
     for (const name of epochFileNames) {
       writeEpochFile(this.#files, this.#dirs.snapDir, name, values[name]);

@@ -1,16 +1,26 @@
 // `corral server`: loads the configuration, starts the server and handles signals.
 
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 import { formatHostPort } from '@corral/protocol';
 import { ConfigError, loadConfig } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { Logger } from '../logging/logger.ts';
+import { MemberRecovery } from './member-recovery.ts';
 import { notifyReady } from './systemd-notify.ts';
 import { CorralServer } from './server.ts';
 import { explainAdminError, explainStartError } from './start-errors.ts';
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
+
+/** An exit code, or a restart after the server's vote was restored. */
+type Outcome = number | 'restart';
+
+interface Started {
+  readonly server: CorralServer;
+  readonly recovery: MemberRecovery;
+}
 
 /**
  * Runs until the server ends; resolves to the exit code. `argv` is what follows the word `server`. A caller that passes
@@ -24,6 +34,16 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
   }
   // Data and configuration files must be private, regardless of the inherited umask.
   if (isMainThread) process.umask(0o077);
+  // A broken pipe to the log collector must not crash the server.
+  process.stdout.on('error', () => undefined);
+  for (;;) {
+    const outcome = await runOnce(argv, env, stop);
+    if (outcome !== 'restart') return outcome;
+  }
+}
+
+/** Each run loads the configuration, because a reconfiguration may have rewritten it. */
+async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: AbortSignal): Promise<Outcome> {
   let loaded: LoadedConfig;
   try {
     loaded = loadConfig({ argv, env, cwd: currentDirectory() });
@@ -32,18 +52,16 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
     process.stderr.write(`corral server: the configuration cannot be used:\n${error.message}\n`);
     return exitCodes.usage;
   }
-  // A broken pipe to the log collector must not crash the server.
-  process.stdout.on('error', () => undefined);
   const logger = makeLogger(loaded);
   await logger.open();
-  const server = await start(loaded, logger, env);
+  const started = await start(loaded, logger, env);
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput and lengthens the pauses.
   setFlagsFromString('--no-allocation-site-pretenuring');
-  if (typeof server === 'number') return server;
+  if (typeof started === 'number') return started;
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
-  return serve(server, loaded, logger, stop);
+  return serve(started, loaded, logger, stop);
 }
 
 function currentDirectory(): string {
@@ -61,7 +79,7 @@ function makeLogger({ config }: LoadedConfig): Logger {
 }
 
 /** Starts the server. Resolves to the process exit code instead if startup fails. */
-async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv): Promise<CorralServer | number> {
+async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv): Promise<Started | number> {
   const { config } = loaded;
   for (const { key, reason } of loaded.ignored) logger.warn({ key, reason }, 'setting ignored');
   for (const notice of loaded.notices) logger.warn({}, notice);
@@ -71,9 +89,15 @@ async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEn
     logger.warn({}, 'snapshots are written uncompressed: SNAPPY is read but not written, use GZ for smaller files');
   if (config.skipAcl) logger.warn({}, 'skipACL=yes: access control lists are not checked');
   try {
-    return await CorralServer.start({ ...loaded, env }, logger, {
-      beforeServing: (server) => openAdmin(server, logger),
+    let started: Started | undefined;
+    await CorralServer.start({ ...loaded, env }, logger, {
+      beforeServing(server) {
+        started = { server, recovery: new MemberRecovery(server.facts, () => server.stop(), logger) };
+        server.facts.recovery = started.recovery;
+        return openAdmin(server, logger);
+      },
     });
+    return started!;
   } catch (error) {
     const reason = explainStartError(error, loaded);
     logger.fatal({ reason }, 'the server failed to start');
@@ -83,7 +107,12 @@ async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEn
   }
 }
 
-async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger, stop?: AbortSignal): Promise<number> {
+async function serve(
+  { server, recovery }: Started,
+  loaded: LoadedConfig,
+  logger: Logger,
+  stop?: AbortSignal,
+): Promise<Outcome> {
   let stopNow: (code: number) => void = () => undefined;
   const stoppedNow = new Promise<number>((resolve) => (stopNow = resolve));
   let signals = 0;
@@ -100,11 +129,18 @@ async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger,
   if (stop?.aborted === true) onAbort();
   const ended = server.ended.then((failure) => (failure === undefined ? exitCodes.ok : exitCodes.failed));
   const code = await Promise.race([ended, stoppedNow]);
+  const restarts = (): boolean => recovery.isRequested && code === exitCodes.ok && signals === 0;
+  if (restarts()) {
+    await recovery.repair();
+    // The repair blocks. Let a signal that arrived meanwhile reach its handler, which takes a full turn.
+    await nextTurn();
+    await nextTurn();
+  }
   logger.flush();
   stop?.removeEventListener('abort', onAbort);
   process.off('SIGTERM', onSignal);
   process.off('SIGINT', onSignal);
-  return code;
+  return restarts() ? 'restart' : code;
 }
 
 function announce(server: CorralServer, { config, configFile }: LoadedConfig, logger: Logger): void {

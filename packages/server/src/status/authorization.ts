@@ -18,6 +18,7 @@ export function authorizationOf(
   view: EngineView,
   { scheme, credential, address, subject }: Credential,
   config: Config,
+  rootAcl?: readonly Acl[],
 ): Authorization {
   const { schemes } = view;
   const bytes = new TextEncoder().encode(credential);
@@ -25,7 +26,7 @@ export function authorizationOf(
   const proven = scheme === 'ip' ? [] : schemes.get(scheme)?.authenticate(bytes, { address, identities });
   if (proven === undefined) return 'unknown';
   const own = scheme === 'ip' ? [{ scheme: 'ip', id: address }] : scheme === 'x509' ? identities : proven;
-  if (isAdministrator(view, own, scheme === 'ip' && isLoopbackAddress(address))) return 'granted';
+  if (isAdministrator(view, own, scheme === 'ip' && isLoopbackAddress(address), rootAcl)) return 'granted';
   return isLoopbackAddress(address) && snapshotRefusal(view, own, config) === undefined ? 'reader' : 'denied';
 }
 
@@ -49,9 +50,13 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
 }
 
 /** An administrator may change the server and read everything. `isLocal`: the caller is on this machine. */
-export function isAdministrator(view: EngineView, own: readonly Identity[], isLocal: boolean): boolean {
-  const { permissions, tree, access, state } = view;
-  const acl = tree.acl(0);
+export function isAdministrator(
+  view: EngineView,
+  own: readonly Identity[],
+  isLocal: boolean,
+  acl: readonly Acl[] = view.tree.acl(0),
+): boolean {
+  const { permissions, access, state } = view;
   // With access rules on, the caller must be able to read them: admin commands can read or replace the whole tree.
   const { isEnabled } = state.access;
   if (isEnabled && !access.mayRead(own, accessPath)) return false;

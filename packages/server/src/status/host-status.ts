@@ -4,6 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import type { Connection, Engine, EngineView, RecoveryResult, RestoredState } from '@corral/core';
 import { digestVersion, zxidOf } from '@corral/protocol';
+import type { VoteRecovery } from './vote-recovery.ts';
 import { authorizationOf } from './authorization.ts';
 import type {
   Authorization,
@@ -62,6 +63,7 @@ interface StatusSources {
 }
 
 export class HostStatus implements ServerStatus {
+  recovery: VoteRecovery | undefined;
   readonly settings: LiveSettings;
   readonly sessions: SessionReports;
   readonly shedConnections = (percentage: number) => shedConnections(this.#host, this.#listener, percentage);
@@ -82,7 +84,6 @@ export class HostStatus implements ServerStatus {
   #traceMask = 306n;
   #words = 0;
   readonly #restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>;
-
   /** `restore` replaces the tree with a snapshot and resolves to its new zxid. */
   constructor(
     loaded: LoadedConfig,
@@ -346,7 +347,7 @@ export class HostStatus implements ServerStatus {
   }
 
   authorize(credential: Credential): Authorization {
-    return authorizationOf(this.#view, credential, this.config);
+    return authorizationOf(this.#view, credential, this.config, this.recovery?.rootAcl());
   }
 
   slowFsyncs(): number {

@@ -28,6 +28,8 @@ function guardStatus({ local, guards }: ZabNode, step: (input: InputBody) => voi
       hasVote: local.vote.isHeld && local.quorums.isVoter(local.options.sid),
       hasData: local.hasData,
       historyId: local.epochs.historyId ?? 0,
+      lastLogged: local.history.last,
+      nextConfig: local.quorums.lastSeen?.config,
       obstacles: guards.obstacles,
     }),
     initialize(emptyObservers, dryRun) {

@@ -8,6 +8,7 @@ import type { LiveSettings } from '../config/live.ts';
 import type { SessionReports } from '../sessions/reports.ts';
 import type { SessionLabels } from '../sessions/labels.ts';
 import type { LoginThrottle } from '../security/login-throttle.ts';
+import type { VoteRecovery } from './vote-recovery.ts';
 import type { MetricsSource } from '../metrics/source.ts';
 
 /** One client connection. Times are milliseconds, clock times milliseconds since 1970. */
@@ -73,6 +74,9 @@ export interface GuardStatus {
     readonly hasVote: boolean;
     readonly hasData: boolean;
     readonly historyId: number;
+    readonly lastLogged: number;
+    /** The configuration of an unfinished reconfiguration. */
+    readonly nextConfig: EnsembleConfig | undefined;
     readonly obstacles: readonly Obstacle[];
   };
   initialize(emptyObservers: readonly number[], dryRun: boolean): string | undefined;
@@ -151,6 +155,8 @@ export type Authorization = 'granted' | 'reader' | 'unknown' | 'denied';
 
 export interface ServerStatus extends MetricsSource {
   readonly settings: LiveSettings;
+  /** Undefined for an embedded server, which cannot restart itself. */
+  readonly recovery?: VoteRecovery | undefined;
   readonly sessions: Pick<SessionReports, 'list' | 'view' | 'end'>;
   /** The configuration file with secrets masked (`LoadedConfig.initialText`). */
   readonly initialConfiguration: string;

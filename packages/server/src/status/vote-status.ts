@@ -1,9 +1,35 @@
 // Reports whether a member can vote and why it has no quorum, for the four-letter word and the admin command `vote`.
 
+import { formatEnsembleConfig, formatZxid } from '@corral/protocol';
 import type { AdminAnswers } from '@corral/protocol';
-import type { ServerStatus } from './server-status.ts';
+import type { EnsembleStatus, ServerStatus } from './server-status.ts';
+import type { RemainingHistory } from './vote-recovery.ts';
 
 export const standalone = { error: 'a standalone server is not part of an ensemble' };
+export const embedded = {
+  error: 'an embedded server cannot restart itself: stop it, and run `corral doctor --restore-vote` on its data',
+};
+
+export const historyFields = ({
+  zxid,
+  epoch,
+  losses,
+}: RemainingHistory): Omit<AdminAnswers['restore_vote'], 'server_id'> => ({ zxid: formatZxid(zxid), epoch, losses });
+
+/** True for a voter of the committed or the proposed configuration that has no vote. */
+export function lacksVote({ sid, isVoter, guards }: EnsembleStatus): boolean {
+  const { hasVote, nextConfig } = guards.status();
+  return !hasVote && (isVoter || nextConfig?.members.get(sid)?.role === 'participant');
+}
+
+function historyOf({ recovery }: ServerStatus, ensemble: EnsembleStatus): AdminAnswers['vote']['history'] {
+  if (!lacksVote(ensemble))
+    return historyFields({ zxid: ensemble.guards.status().lastLogged, epoch: ensemble.currentEpoch, losses: [] });
+  if (recovery === undefined) return embedded;
+  const left = recovery.remaining();
+  if (left === undefined) return null;
+  return typeof left === 'string' ? { error: left } : historyFields(left);
+}
 
 const shellWord = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
@@ -11,7 +37,7 @@ export function vote(facts: ServerStatus): AdminAnswers['vote'] | typeof standal
   const ensemble = facts.ensemble();
   if (ensemble === undefined) return standalone;
   const { config } = facts;
-  const { hasVote, hasData, historyId, obstacles } = ensemble.guards.status();
+  const { hasVote, hasData, historyId, nextConfig, obstacles } = ensemble.guards.status();
   const withPaths = (text: string): string =>
     text.replaceAll(/<(dataDir|dataLogDir)>/g, (_, key: 'dataDir' | 'dataLogDir') => shellWord(config[key]));
   return {
@@ -23,6 +49,9 @@ export function vote(facts: ServerStatus): AdminAnswers['vote'] | typeof standal
     has_vote: hasVote,
     has_data: hasData,
     history_id: historyId > 0 ? historyId.toString(16) : null,
+    start_id: facts.recovery?.startId ?? null,
+    configs: [ensemble.config, nextConfig].flatMap((one) => (one === undefined ? [] : [formatEnsembleConfig(one)])),
+    history: historyOf(facts, ensemble),
     leader_id: ensemble.leader ?? -1,
     obstacles: obstacles.map(({ kind, reason, repair }) => ({ kind, reason, repair: withPaths(repair) })),
   };

@@ -33,8 +33,14 @@ async function advised(servers: readonly Server[], name: string): Promise<string
   return (await until(ask)).split(' ');
 }
 
+async function recover(servers: readonly Server[]): Promise<void> {
+  const command = await advised(servers, 'cluster recover');
+  expect((await corral(servers, 'doctor', '--timeout', '3s')).out.match(/cluster recover/g)).toHaveLength(1);
+  expect(await corral(servers, ...command, '-y')).toMatchObject({ code: 0, err: '' });
+}
+
 async function restoreVote(server: Server): Promise<void> {
-  const command = await advised([server], '--restore-vote');
+  const command = ['doctor', '--data-dir', server.dataDir, '--data-log-dir', server.dataDir, '--restore-vote'];
   expect((await corral([server], ...command)).code, 'while it runs').not.toBe(0);
   await server.stop();
   const config = join(server.dir, 'zoo.cfg');
@@ -69,6 +75,10 @@ test('two of three empty servers start a new ensemble, but not beside a member w
   const command = await advised(two, 'cluster initialize');
   expect((await corral(two, ...command, '--auth', 'digest:any:body')).err).toContain('Not authorized');
   expect((await corral(two, ...command, '--dry-run')).code).toBe(0);
+  expect((await corral(two, 'cluster', 'recover', '--without', '3', '-y')).err).toContain('cluster initialize');
+  const url = `http://${two[0].address}:${two[0].adminPort}/commands/restore_vote?zxid=0x0`;
+  const refused = await fetch(url, { method: 'POST', headers: { authorization: 'ip' } });
+  expect(await refused.text()).toContain('has seen no voter with data');
   expect(await two[0].word('vote')).toContain('"has_vote":false');
   expect((await corral(two, ...command)).code).toBe(0);
   await corral(two, 'create', '/a', 'kept');
@@ -119,7 +129,8 @@ test.each(['log.', 'currentEpoch', 'acceptedEpoch'])('all members have lost %s',
     remove(server, prefix);
     await server.launch();
   }
-  for (const sid of [1, 2]) await restoreVote(ensemble.member(sid));
+  // Members that lack only an epoch file find that they have the same history.
+  if (prefix === 'log.') await recover(ensemble.members);
   await servesNode(ensemble);
 });
 
@@ -136,7 +147,7 @@ test('an unfinished reconfiguration needs an empty server', async () => {
   await logs(old, 'an unfinished reconfiguration');
   await logs(old, 'connected without a vote: server 2');
   expect((await corral([old], 'doctor', '--timeout', '3s')).out).toContain('an unfinished reconfiguration');
-  await restoreVote(joiner);
+  await recover(ensemble.members);
   await servesNode(ensemble);
 });
 

@@ -6,9 +6,11 @@ import type { Change } from '@corral/server/cluster';
 import type { Context } from '../../lib/context.ts';
 import { AllUnreachable, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { printJson } from '../../lib/output.ts';
+import { parseDuration } from '../../lib/values.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GuardOverride } from './lift-guard.ts';
+import type { RecoverOptions } from './recover.ts';
 import type { ReconfigureFlags } from './reconfigure.ts';
 
 export function registerCluster(program: Command, context: Context): void {
@@ -49,6 +51,7 @@ export function registerCluster(program: Command, context: Context): void {
     "cluster add 'server.4=zk4:2888:3888:participant;2181' --dry-run",
     'cluster remove 4',
     'cluster initialize -s zk1,zk2 --auth digest:super:password',
+    'cluster recover -s zk1,zk2,zk3 --dry-run',
     'cluster accept-config 0x200000000 -s localhost:2181',
     "cluster reconfig --leaving 3 --joining 'server.4=zk4:2888:3888;2181'",
   );
@@ -87,6 +90,20 @@ function registerRepairs(cluster: Command, context: Context): void {
       return printOverride(done, 'votes in a new ensemble', next, command, context);
     });
   cluster
+    .command('recover')
+    .description('restore a quorum with the most recent remaining history, when too many members have no vote')
+    .option(...instead)
+    .option('--without <ids>', 'members to leave out, separated by commas; what only they have is lost')
+    .option('--wait <time>', 'limit for each of reading the data, a restart and the election', '2m')
+    .option('-n, --dry-run', 'show the plan and the possible loss, and change nothing')
+    .action(async ({ without, wait, ...flags }: RecoverFlags, command: Command) => {
+      if (without !== undefined && !/^\d+(,\d+)*$/.test(without))
+        throw new UsageError(`--without ${without}: expected server ids such as 4,5`);
+      const options = { ...flags, without: without?.split(',').map(Number) ?? [], wait: parseDuration(wait) };
+      const { Recovery } = await import('./recover.ts');
+      await new Recovery(options, globalsOf(command), context).run();
+    });
+  cluster
     .command('accept-config')
     .argument('<version>', 'the configuration version, as corral doctor and the log show it, such as 0x200000000')
     .description('let a member accept a newer configuration from a server that it does not know')
@@ -112,6 +129,11 @@ async function printOverride(
   context.stderr.write(lines(done.skipped.map((one) => `skipped ${one}`)));
   const outcome = done.leader === null ? next : `server ${done.leader} leads`;
   context.stdout.write(lines([...done.servers.map((id) => `server ${id} ${what}`), outcome]));
+}
+
+interface RecoverFlags extends Pick<RecoverOptions, 'admin' | 'dryRun'> {
+  readonly without?: string;
+  readonly wait: string;
 }
 
 interface AdminFlag {

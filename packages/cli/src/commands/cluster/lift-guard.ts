@@ -6,7 +6,7 @@ import { adminAddresses, allFailedError, askAsAdmin } from '../../admin-client/s
 import { CodedError } from '../../lib/exit-codes.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';
-import { isVote, voteAtAdminPort, voteAtClientPort } from '../../admin-client/votes.ts';
+import { isVote, verifiedAdmin, voteAtAdminPort, voteAtClientPort } from '../../admin-client/votes.ts';
 import type { Vote } from '../../admin-client/votes.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
@@ -73,17 +73,11 @@ async function askAll(admin: string | undefined, globals: Globals): Promise<{ vo
   return { votes: reply.filter(isVote), skipped };
 }
 
-/** Verifies the server behind a reported admin port: a port mapping could send the credentials to another one. */
-async function adminOf({ id, admin, clientPorts }: Vote, { timeout }: Globals): Promise<Port> {
-  if (admin === undefined)
-    throw new Error(`server ${id} reports no AdminServer: set admin.enableServer=true, or name it with --admin`);
-  const reply = await voteAtAdminPort(admin, timeout);
-  if (isVote(reply) && reply.id === id && reply.clientPorts.join() === clientPorts.join()) return admin;
-  throw new CodedError(
-    'ConnectFailed',
-    `the AdminServer of server ${id} is not at ${reply.at}: ${isVote(reply) ? 'another server answers' : reply.failure}. ` +
-      'Run this command on the machine of each server with --server localhost:<clientPort>, or use --admin',
-  );
+async function adminOf(vote: Vote, { timeout }: Globals): Promise<Port> {
+  const port = await verifiedAdmin(vote, timeout);
+  if (typeof port !== 'string') return port;
+  if (vote.admin === undefined) throw new Error(port);
+  throw new CodedError('ConnectFailed', `${port} with --server localhost:<clientPort>`);
 }
 
 async function post(

@@ -39,7 +39,14 @@ function member(changes: Partial<EnsembleStatus>, mode: 'leader' | 'follower' | 
     currentEpoch: 1,
     learners: [observer, { ...observer, sid: 1, isObserver: false, sync: 'DIFF' }],
     guards: {
-      status: () => ({ hasVote: true, hasData: true, historyId: 1, obstacles: [] }),
+      status: () => ({
+        hasVote: true,
+        hasData: true,
+        historyId: 1,
+        lastLogged: 0,
+        nextConfig: undefined,
+        obstacles: [],
+      }),
       initialize: () => 'refused',
       acceptConfig: () => 'refused',
     },

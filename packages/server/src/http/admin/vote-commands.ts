@@ -1,8 +1,8 @@
-// Admin commands for a member without a quorum: the diagnosis, and overrides for two election guards.
+// Admin commands for a member without a quorum: the diagnosis, and overrides for the election guards.
 
 import { formatZxid } from '@corral/protocol';
 import type { ServerStatus } from '../../status/server-status.ts';
-import { standalone, vote } from '../../status/vote-status.ts';
+import { embedded, historyFields, standalone, vote } from '../../status/vote-status.ts';
 import type { Answer, Call } from './json.ts';
 
 function initialize(facts: ServerStatus, query: Call['query']): Answer<'initialize'> {
@@ -26,6 +26,20 @@ function acceptConfig(facts: ServerStatus, query: Call['query'], describe: Call[
   return error === undefined ? { server_id: ensemble.sid } : { error };
 }
 
+function restoreVote(facts: ServerStatus, query: Call['query'], describe: Call['describe']): Answer<'restore_vote'> {
+  const { dry_run: dryRun = 'false', zxid = '', epoch = '0', ...unknown } = query;
+  const isValid = /^(true|false)$/.test(dryRun) && /^(0x[0-9a-f]{1,14})?$/i.test(zxid) && /^\d{1,10}$/.test(epoch);
+  if (Object.keys(unknown).length > 0 || !isValid || (zxid === '' && dryRun === 'false'))
+    return { error: 'expected dry_run=true, or zxid=0x... as the dry run reports it and optionally epoch=N' };
+  const ensemble = facts.ensemble();
+  if (ensemble === undefined) return standalone;
+  if (facts.recovery === undefined) return embedded;
+  describe(`zxid=${zxid} epoch=${epoch} dry_run=${dryRun}`);
+  const request = { zxid: zxid === '' ? undefined : Number(zxid), epoch: Number(epoch), dryRun: dryRun === 'true' };
+  const left = facts.recovery.restore(request);
+  return typeof left === 'string' ? { error: left } : { server_id: ensemble.sid, ...historyFields(left) };
+}
+
 export const voteCommands = [
   {
     name: 'accept_config',
@@ -43,6 +57,15 @@ export const voteCommands = [
     always: true,
     guard: 'changes',
     run: initialize,
+  },
+  {
+    name: 'restore_vote',
+    meaning:
+      'Restarts a member that has no vote and no leader, so that it votes with its remaining history. Takes `dry_run=true`, or the `zxid=0x...` that this reports and a minimum `epoch=N`. Use `corral cluster recover`, which compares the members first. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'changes',
+    run: restoreVote,
   },
   {
     name: 'vote',
