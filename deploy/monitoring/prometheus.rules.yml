@@ -56,6 +56,14 @@ groups:
           summary: 'An fsync on {{ $labels.instance }} takes {{ $value | humanize }} ms'
           description: Every write waits for it. Give the transaction log a dedicated disk (dataLogDir).
 
+      # Free space rises and falls with each snapshot and purge, so the share of time counts.
+      - alert: CorralDiskSpaceLow
+        expr: avg_over_time(disk_space_low{job="corral"}[5m]) > 0.3
+        labels: { severity: warning }
+        annotations:
+          summary: 'Disk space is low on {{ $labels.instance }}'
+          description: A full disk halts the server. Enlarge the volume, delete other files, or check the autopurge settings.
+
       - alert: CorralDiskFillsUp
         expr: |
           corral_disk_free_bytes{job="corral"} / corral_disk_size_bytes{job="corral"} < 0.1

@@ -1,10 +1,9 @@
 // Metrics of the process, the machine and its disks. Only `/metrics` has them, with the names that Prometheus libraries
 // for Node use; `mntr` and `/commands/monitor` keep to ZooKeeper's list. Names and meanings: table.ts.
 
-import { statfsSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 
-import type { Config } from '../config/load.ts';
+import type { DiskUsage } from '@corral/core';
 import { processGauges } from './process-gauges.ts';
 import { corralVersion } from '../util/version.ts';
 import type { ProcessMetricName } from './table.ts';
@@ -15,7 +14,7 @@ export interface ProcessSample {
   readonly value: number;
 }
 
-export function processSamples(config: Config): ProcessSample[] {
+export function processSamples(disk: DiskUsage | undefined): ProcessSample[] {
   const memory = process.memoryUsage();
   const cpu = process.cpuUsage();
   const files = processGauges();
@@ -37,30 +36,19 @@ export function processSamples(config: Config): ProcessSample[] {
   return [
     { name: 'corral_build_info', labels: build, value: 1 },
     ...Object.entries(values).map(([name, value]) => ({ name: name as ProcessMetricName, labels: [], value })),
-    ...diskSamples(config),
+    ...(disk === undefined ? [] : diskSamples(disk)),
   ];
 }
 
 type DiskMetricName = 'corral_disk_free_bytes' | 'corral_disk_size_bytes';
 
 /** Reports both directories even if they share a disk, so alerts work with either layout. */
-function diskSamples({ dataDir, dataLogDir }: Config): ProcessSample[] {
-  const disks = Object.entries({ dataDir, dataLogDir }).flatMap(([name, path]) => {
-    const disk = statOf(path);
-    if (disk === undefined) return [];
-    return [{ labels: [['directory', name]] as const, free: disk.bavail * disk.bsize, size: disk.blocks * disk.bsize }];
-  });
+function diskSamples({ snapVolume, logVolume = snapVolume }: DiskUsage): ProcessSample[] {
+  const disks = Object.entries({ dataDir: snapVolume, dataLogDir: logVolume })
+    .filter(([, { bytes }]) => Number.isFinite(bytes))
+    .map(([name, { bytes, freeBytes }]) => ({ labels: [['directory', name]] as const, free: freeBytes, size: bytes }));
   return [
     ...disks.map(({ labels, free }) => ({ name: 'corral_disk_free_bytes' as const, labels, value: free })),
     ...disks.map(({ labels, size }) => ({ name: 'corral_disk_size_bytes' as const, labels, value: size })),
   ];
-}
-
-/** File system statistics; undefined if the directory is gone, so that the scrape still succeeds. */
-function statOf(path: string) {
-  try {
-    return statfsSync(path);
-  } catch {
-    return undefined;
-  }
 }

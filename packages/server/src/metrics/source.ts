@@ -1,5 +1,6 @@
 // The part of a server's status that the metric formats read.
 
+import type { DiskUsage } from '@corral/core';
 import type { Config } from '../config/load.ts';
 import type { ServerMode } from '../util/server-mode.ts';
 import type { Metrics } from './registry.ts';
@@ -16,6 +17,8 @@ export interface QuotaUsage {
 
 export interface MetricsSource {
   readonly metrics: Metrics;
+  /** The latest measurement of the data directories. */
+  readonly disk?: { readonly usage: DiskUsage };
   readonly security: { daysLeft(): number | undefined };
   /** The current settings, including changes made at runtime. */
   readonly config: Config;

@@ -36,6 +36,13 @@ export const gauges = {
   non_mtls_remote_conn_count: 'Connections from other machines without a client certificate.',
   non_mtls_local_conn_count: 'Connections from this machine without a client certificate.',
   history_reach_seconds: 'Age of the oldest state that the snapshots and logs can rebuild. Not in Apache.',
+  history_bytes: 'Disk space of snapshots, logs, client labels and set-aside data. Not in Apache.',
+  history_limit_bytes: 'The limit of history_bytes, from history.maxSizeInMb and the free space. Not in Apache.',
+  set_aside_bytes: 'Disk space of the directories damaged-*, differing-* and discarded-*. Not in Apache.',
+  disk_space_low:
+    '1 if a data volume has under 20 % and under 20 GiB free, or no space for two snapshots, else 0. Not in Apache.',
+  disk_free_bytes: 'Free space on the data volume that is low, or else fuller; -1 if unknown. Not in Apache.',
+  disk_used_percent: 'Used share of the volume of disk_free_bytes. Not in Apache.',
   sequence_used_percent:
     'Highest sequence counter of any node, in percent of 2^31, where sequential names turn negative. Not in Apache.',
 } as const;

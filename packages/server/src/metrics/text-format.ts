@@ -209,8 +209,8 @@ function* histogramSamples({ metrics }: MetricsSource): Generator<Sample> {
   }
 }
 
-const aboutProcess = ({ config }: MetricsSource): Sample[] =>
-  processSamples(config).map((sample) => ({
+const aboutProcess = ({ disk }: MetricsSource): Sample[] =>
+  processSamples(disk?.usage).map((sample) => ({
     ...sample,
     family: sample.name,
     type: sample.name.endsWith('_total') ? 'counter' : 'gauge',

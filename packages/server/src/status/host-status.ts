@@ -46,7 +46,7 @@ import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
 import { connectionStatus } from './connection-status.ts';
 import { SequenceUsage } from './sequence-usage.ts';
-import { historyReach } from '../storage/retention.ts';
+import type { Autopurge } from '../storage/autopurge.ts';
 
 /** Time a leader stays out of elections after a handover, so that another member wins. */
 const restMs = 1000;
@@ -60,6 +60,7 @@ interface StatusSources {
   readonly listener: ClientListener;
   readonly security: Security;
   readonly audit: AuditLog | undefined;
+  readonly disk: Pick<Autopurge, 'gauges' | 'usage'>;
 }
 
 export class HostStatus implements ServerStatus {
@@ -71,6 +72,7 @@ export class HostStatus implements ServerStatus {
   readonly labels: ServerStatus['labels'];
   readonly version = compatibleVersion;
   readonly metrics: Metrics;
+  readonly disk: StatusSources['disk'];
   readonly log: TxnLogMetrics;
   readonly security: Security;
   readonly guesses = new LoginThrottle();
@@ -87,7 +89,7 @@ export class HostStatus implements ServerStatus {
   /** `restore` replaces the tree with a snapshot and resolves to its new zxid. */
   constructor(
     loaded: LoadedConfig,
-    { settings, history, labels, metrics, host, listener, security, audit }: StatusSources,
+    { settings, history, labels, metrics, host, listener, security, audit, disk }: StatusSources,
     restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
   ) {
     this.#restore = restore;
@@ -99,6 +101,7 @@ export class HostStatus implements ServerStatus {
     this.#listener = listener;
     this.security = security;
     this.#audit = audit;
+    this.disk = disk;
     this.metrics = metrics;
     this.log = new TxnLogMetrics(metrics, host, () => settings.config.fsyncWarningThresholdMs);
   }
@@ -204,7 +207,7 @@ export class HostStatus implements ServerStatus {
       outstanding_tls_handshake: this.#listener.handshakes.size,
       auth_failed_count: stats.authFailures,
       txns_too_long_count: stats.txnsTooLong,
-      history_reach_seconds: secondsSince(historyReach(this.#host.disk.dirs)?.since),
+      ...this.disk.gauges(),
       sequence_used_percent: this.#sequences.percent(tree),
       ...withoutCertificate(this.#view.connections.values()),
     };
@@ -362,8 +365,6 @@ export class HostStatus implements ServerStatus {
     return { lastZxid: await this.#restore(snapshot) };
   }
 }
-
-const secondsSince = (time = Infinity): number => Math.max(0, Math.round((Date.now() - time) / 1000));
 
 function withoutCertificate(
   connections: Iterable<Connection>,

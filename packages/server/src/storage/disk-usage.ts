@@ -81,9 +81,12 @@ async function measureAsides(dirs: HistoryDirs, names: ReadonlySet<string>, coun
     if (snap.length + log.length > 0) found.push({ name, snap, log, modified });
   }
   const sizeOf = (files: readonly Stats[]): number => {
-    const own = files.filter((file) => file.nlink === 1 || !counted.has(inodeOf(file)));
-    for (const file of own) counted.add(inodeOf(file));
-    return own.reduce((sum, file) => sum + bytesOf(file), 0);
+    let bytes = 0;
+    for (const file of files) {
+      if (file.nlink === 1 || !counted.has(inodeOf(file))) bytes += bytesOf(file);
+      counted.add(inodeOf(file));
+    }
+    return bytes;
   };
   const newestFirst = found.sort((a, b) => a.modified - b.modified).reverse();
   return newestFirst.map(({ name, snap, log }) => ({ name, snapBytes: sizeOf(snap), logBytes: sizeOf(log) })).reverse();
