@@ -8,7 +8,7 @@ import type { Acl, Zxid } from '@corral/protocol';
 import type { CreateTxn, SetAclTxn, SetDataTxn, SingleTxn, TxnHeader } from '../log/txn.ts';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
 import { NodeLoader } from './node-loader.ts';
-import { int, long, longRow } from './node-store.ts';
+import { int, long } from './row-table.ts';
 import { storedOwner } from './owner.ts';
 import { ReadView } from './read-view.ts';
 
@@ -86,6 +86,7 @@ export class DataTree extends ReadView {
     if (paths !== null) this.#deleteListed(header, paths, [...own]);
     this.#deleteAll(header, [...own]);
     this.ephemeralCount -= own.size;
+    this.ephemerals.get(header.clientId)?.clear(); // a report in progress must not visit the deleted nodes
     this.ephemerals.delete(header.clientId);
   }
 
@@ -142,7 +143,7 @@ export class DataTree extends ReadView {
     this.dataBytes += txn.data?.length ?? 0;
     n.set(node, int.aclId, this.acls.acquire(txn.acl));
     const longs = n.longs(node);
-    const l = longRow(node);
+    const l = n.row(node) >> 1;
     longs[l + long.czxid] = longs[l + long.mzxid] = longs[l + long.pzxid] = header.zxid;
     longs[l + long.ctime] = longs[l + long.mtime] = header.time;
     const owner = storedOwner(txn.code, txn.ttlMs, txn.ephemeral ? header.clientId : 0n);

@@ -9,10 +9,12 @@ import type { ChangeGuard, DataTree } from './data-tree.ts';
 export class FrozenTree implements ChangeGuard {
   readonly #tree: DataTree;
   readonly #emit: (node: SnapshotNode) => void;
-  /** By node index: 1 if the node is already written, or did not exist when the snapshot began. */
+  /** By node index: 1 if the node is already written, or was created after the snapshot began. */
   readonly #done: Uint8Array;
-  readonly #node = new SnapshotNode();
+  #node = new SnapshotNode();
   #cursor = 0;
+  /** Number of nodes that are not written yet. */
+  #left: number;
 
   /** An earlier snapshot that is still in progress. */
   next: ChangeGuard | undefined;
@@ -23,7 +25,7 @@ export class FrozenTree implements ChangeGuard {
     this.next = tree.guard;
     this.#emit = emit;
     this.#done = new Uint8Array(tree.indexEnd);
-    for (const node of tree.freeIndexes) this.#done[node] = 1;
+    this.#left = tree.count;
     tree.guard = this;
   }
 
@@ -39,19 +41,22 @@ export class FrozenTree implements ChangeGuard {
 
   /** Writes up to `count` more nodes. When all are written, stops tracking tree changes and returns false. */
   advance(count: number): boolean {
+    const tree = this.#tree;
     const end = this.#done.length;
-    for (let written = 0; written < count && this.#cursor < end; this.#cursor++) {
-      if (this.#done[this.#cursor] !== 0) continue;
+    for (let written = 0; written < count && this.#cursor < end; this.#cursor = tree.skipEmpty(this.#cursor + 1)) {
+      if (this.#done[this.#cursor] !== 0 || !tree.isLive(this.#cursor)) continue;
       this.#write(this.#cursor);
       written++;
     }
     if (this.#cursor < end) return true;
+    invariant(this.#left === 0, 'a snapshot has every node that existed when it began');
     this.thaw();
     return false;
   }
 
   /** Stops tracking changes of the tree. */
   thaw(): void {
+    this.#node = new SnapshotNode(); // the last node would keep its chunks in memory
     if (this.#tree.guard === this) {
       this.#tree.guard = this.next;
       return;
@@ -74,6 +79,7 @@ export class FrozenTree implements ChangeGuard {
   #writeOne(node: number): void {
     invariant(this.#tree.isLive(node), 'a node is written to the snapshot before its deletion');
     this.#done[node] = 1;
+    this.#left--;
     this.#emit(this.#tree.copyTo(this.#node, node));
   }
 }

@@ -3,7 +3,7 @@
 
 import { ProtocolError, decodeText } from '@corral/protocol';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
-import { int, intRow, long, longRow } from './node-store.ts';
+import { int, long } from './row-table.ts';
 import type { NodeStore } from './node-store.ts';
 
 const slash = 47;
@@ -32,8 +32,8 @@ export class NodeLoader {
     const node = n.addUnlisted(parent, pathAddress, pathEnd - pathStart);
     const ints = n.ints(node);
     const longs = n.longs(node);
-    const i = intRow(node);
-    const l = longRow(node);
+    const i = n.row(node);
+    const l = i >> 1;
     if (dataLength > 0)
       ints[i + int.dataAddress] = n.slab.storeFrom(this.viewOf(from.dataBytes), from.dataStart, dataLength);
     ints[i + int.dataLength] = dataLength;

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { NodeStore, int, long } from './node-store.ts';
+import { expect, test } from 'vitest';
+import { NodeStore } from './node-store.ts';
+import { int, long } from './row-table.ts';
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const find = (store: NodeStore, path: string): number => {
@@ -146,20 +147,16 @@ test('it grows over several pages and finds everything', () => {
   expect(paths.every((path) => find(store, path) > 0)).toBe(true);
 });
 
-test('a large store never allocates more than a page at once', () => {
+test('a large store never grows by more than a page at once', () => {
   let largest = 0;
-  class Watched extends Int32Array {
-    constructor(length: number) {
-      super(length);
-      largest = Math.max(largest, this.byteLength);
-    }
-  }
-  vi.stubGlobal('Int32Array', Watched);
-  onTestFinished(() => void vi.unstubAllGlobals());
   const store = new NodeStore(7);
   const root = store.add(-1, new Uint8Array(0), 0, 0);
   const path = new Uint32Array(1);
-  for (const bytes = new Uint8Array(path.buffer); path[0] < 400_000; path[0]++) store.add(root, bytes, 0, 4);
+  for (const bytes = new Uint8Array(path.buffer); path[0] < 400_000; path[0]++) {
+    const before = store.memory.heldBytes;
+    store.add(root, bytes, 0, 4);
+    largest = Math.max(largest, store.memory.heldBytes - before);
+  }
   expect(largest).toBeGreaterThan(1 << 20);
   expect(largest).toBeLessThan(2 << 20);
 });

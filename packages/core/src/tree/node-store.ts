@@ -1,122 +1,51 @@
 // Storage of znodes. A node is an index to a row of numbers. Its path and data are in the slab, its children form a
 // doubly linked list, and path-index.ts maps path bytes to the index. So a lookup allocates no string and no object.
-//
-// Rows are stored in pages, so that a large tree grows without copying.
 
 import { invariant } from '../base/invariant.ts';
+import { Compactor } from './compactor.ts';
 import { PathIndex, hashPath } from './path-index.ts';
-import { Slab } from './slab.ts';
-
-/** Offsets of the 64-bit fields in a row, counted in doubles. */
-export const long = { czxid: 0, mzxid: 1, pzxid: 2, ctime: 3, mtime: 4 } as const;
-
-/** Offsets of the 32-bit fields in a row. Fields that are read together are adjacent. */
-export const int = {
-  version: 10,
-  /** The stored cversion: number of children ever created. */
-  cversion: 11,
-  aversion: 12,
-  ownerHigh: 13,
-  ownerLow: 14,
-  aclId: 15,
-  dataAddress: 16,
-  /** Length of the node's data in bytes; -1 for null data. */
-  dataLength: 17,
-  childCount: 18,
-  pathAddress: 19,
-  pathLength: 20,
-  nextSibling: 21,
-  firstChild: 22,
-  /** Index of the parent node: -1 for the root, -2 for an unused row. */
-  parent: 23,
-  previousSibling: 24,
-  hash: 25,
-  /** CRC-32 of path and data. */
-  content: 26,
-  /** CRC-32 that this node contributes to the tree digest. */
-  digest: 27,
-} as const;
+import { RowTable, int } from './row-table.ts';
+import type { long } from './row-table.ts';
+import { ValueSlab } from './value-slab.ts';
 
 type Long = (typeof long)[keyof typeof long];
 type Int = (typeof int)[keyof typeof int];
 
-const rowInts = 28;
-const pageShift = 14;
-const pageRows = 1 << pageShift;
-/** Initial size of the first page. It doubles as needed, so that a small tree uses little memory. */
-const firstRows = 128;
 /** Batch size for adding loaded nodes to the path index. */
 const unlistedMax = 256;
 const none = -1;
-const free = -2;
 const slash = 47;
 const noBytes = new Uint8Array(0);
-/**
- * The page for an invalid index such as -1. Reading it must not throw: a learner replies from whatever the leader has
- * committed, even if that names a node that is missing here.
- */
-const [noInts, noLongs] = [new Int32Array(0), new Float64Array(0)];
 
-/** Offset of a node's row in the Int32Array of its page. */
-export const intRow = (node: number): number => (node & (pageRows - 1)) * rowInts;
-/** Offset of a node's row in the Float64Array of its page. */
-export const longRow = (node: number): number => (node & (pageRows - 1)) * (rowInts >> 1);
-
-export class NodeStore {
-  readonly slab = new Slab();
+export class NodeStore extends RowTable {
+  readonly slab: ValueSlab = new ValueSlab(this);
   readonly #seed: number;
   readonly #index = new PathIndex();
-  /** The pages of node rows as 32-bit integers. `#longs` views the same memory as doubles. */
-  readonly #ints: Int32Array[] = [];
-  readonly #longs: Float64Array[] = [];
-  readonly #free: number[] = [];
+  readonly memory: Compactor = new Compactor(this.slab, this, this.#index);
   /** Nodes loaded from a snapshot that are not yet in the path index, and their path hashes. */
   readonly #unlisted = { count: 0, nodes: new Int32Array(unlistedMax), hashes: new Int32Array(unlistedMax) };
-  #capacity = firstRows;
-  /** Number of live nodes. */
-  count = 0;
-  /** Indexes ever used: live nodes are among [0, used). */
-  used = 0;
 
   constructor(seed: number) {
+    super();
     this.#seed = seed;
-    this.#makePage(0, firstRows);
   }
 
   // Access to the fields of a node's row.
 
   get(node: number, field: Int): number {
-    return this.ints(node)[intRow(node) + field];
+    return this.ints(node)[this.row(node) + field];
   }
 
   set(node: number, field: Int, value: number): void {
-    this.ints(node)[intRow(node) + field] = value;
+    this.ints(node)[this.row(node) + field] = value;
   }
 
   getLong(node: number, field: Long): number {
-    return this.longs(node)[longRow(node) + field];
+    return this.longs(node)[(this.row(node) >> 1) + field];
   }
 
   setLong(node: number, field: Long, value: number): void {
-    this.longs(node)[longRow(node) + field] = value;
-  }
-
-  /** The page of a node, for code that needs many of its fields. It is valid until the next `add`. */
-  ints(node: number): Int32Array {
-    return this.#ints[node >> pageShift] ?? noInts;
-  }
-
-  /** The page that holds a node's row, viewed as doubles for its 64-bit fields. */
-  longs(node: number): Float64Array {
-    return this.#longs[node >> pageShift] ?? noLongs;
-  }
-
-  isLive(node: number): boolean {
-    return node >= 0 && node < this.used && this.get(node, int.parent) !== free;
-  }
-
-  get freeIndexes(): readonly number[] {
-    return this.#free;
+    this.longs(node)[(this.row(node) >> 1) + field] = value;
   }
 
   // Access to the paths of nodes.
@@ -203,9 +132,9 @@ export class NodeStore {
 
   #link(parent: number, pathAddress: number, pathLength: number, hash: number): number {
     invariant(parent === none || this.isLive(parent), 'the parent of a new node exists');
-    const node = this.#take();
+    const node = this.take();
     const ints = this.ints(node);
-    const row = intRow(node);
+    const row = this.row(node);
     ints[row + int.pathAddress] = pathAddress;
     ints[row + int.pathLength] = pathLength;
     ints[row + int.hash] = hash;
@@ -214,13 +143,12 @@ export class NodeStore {
     ints[row + int.firstChild] = ints[row + int.nextSibling] = ints[row + int.previousSibling] = none;
     if (parent !== none) {
       const above = this.ints(parent);
-      const head = above[intRow(parent) + int.firstChild];
+      const head = above[this.row(parent) + int.firstChild];
       ints[row + int.nextSibling] = head;
       if (head !== none) this.set(head, int.previousSibling, node);
-      above[intRow(parent) + int.firstChild] = node;
-      above[intRow(parent) + int.childCount]++;
+      above[this.row(parent) + int.firstChild] = node;
+      above[this.row(parent) + int.childCount]++;
     }
-    this.count++;
     return node;
   }
 
@@ -235,61 +163,37 @@ export class NodeStore {
   /** Removes a node without children. */
   remove(node: number): void {
     const ints = this.ints(node);
-    const row = intRow(node);
+    const row = this.row(node);
     invariant(this.isLive(node) && ints[row + int.childCount] === 0, 'only a live leaf node is removed');
     this.#index.remove(ints[row + int.hash], node);
     this.slab.free(ints[row + int.pathAddress], ints[row + int.pathLength]);
     this.slab.free(ints[row + int.dataAddress], Math.max(0, ints[row + int.dataLength]));
     this.#unlink(ints[row + int.parent], ints[row + int.previousSibling], ints[row + int.nextSibling]);
-    ints[row + int.parent] = free;
-    this.#free.push(node);
-    this.count--;
+    this.release(node);
   }
 
   /** Replaces the data by a copy of source[start, start + length); length -1 stores null. */
   setData(node: number, source: Uint8Array, start: number, length: number): void {
     invariant(this.isLive(node), 'only live nodes have data');
     const ints = this.ints(node);
-    const row = intRow(node);
-    this.slab.free(ints[row + int.dataAddress], Math.max(0, ints[row + int.dataLength]));
-    ints[row + int.dataAddress] = this.slab.store(source, start, Math.max(0, length));
+    const row = this.row(node);
+    const oldLength = Math.max(0, ints[row + int.dataLength]);
+    ints[row + int.dataAddress] = this.slab.replace(
+      ints[row + int.dataAddress],
+      oldLength,
+      source,
+      start,
+      Math.max(0, length),
+    );
     ints[row + int.dataLength] = length;
   }
 
   #unlink(parent: number, previous: number, next: number): void {
     if (parent === none) return;
     const above = this.ints(parent);
-    if (previous === none) above[intRow(parent) + int.firstChild] = next;
+    if (previous === none) above[this.row(parent) + int.firstChild] = next;
     else this.set(previous, int.nextSibling, next);
     if (next !== none) this.set(next, int.previousSibling, previous);
-    above[intRow(parent) + int.childCount]--;
-  }
-
-  /** Allocates a node index, and zeroes its row of fields. */
-  #take(): number {
-    const node = this.#free.pop();
-    if (node !== undefined) {
-      this.ints(node).fill(0, intRow(node), intRow(node) + rowInts);
-      return node;
-    }
-    if (this.used === this.#capacity) this.#grow();
-    return this.used++;
-  }
-
-  #grow(): void {
-    if (this.#capacity < pageRows) {
-      const [small] = this.#ints;
-      this.#capacity *= 2;
-      this.#makePage(0, this.#capacity).set(small);
-    } else {
-      this.#capacity += pageRows;
-      this.#makePage(this.#ints.length, pageRows);
-    }
-  }
-
-  #makePage(page: number, rows: number): Int32Array {
-    const ints = (this.#ints[page] = new Int32Array(rows * rowInts));
-    this.#longs[page] = new Float64Array(ints.buffer);
-    return ints;
+    above[this.row(parent) + int.childCount]--;
   }
 }

@@ -1,8 +1,11 @@
 // A hash table from path to node index, with linear probing. Each slot stores the hash too, so that a lookup reads no
 // other node's row.
 //
-// A large table is split into shards that grow separately. Rehashing ten million entries at once would block the event
+// A large table is split into shards that grow and shrink separately. Rehashing ten million entries at once would block the event
 // loop for a second.
+
+import type { Compactable, Compaction } from './compactor.ts';
+import { Slab } from './slab.ts';
 
 /**
  * The secret seed makes it hard for a client to choose paths that collide. The shift matters: without it, as in FNV, only the low
@@ -25,12 +28,17 @@ export interface Paths {
 const firstSlots = 64;
 /** Number of entries at which the table is split into shards. */
 const shardedFrom = 1 << 14;
+/** A shard of at most this many slots does not shrink. */
+const keptSlots = 256;
 const shardBits = 10;
 const shardShift = 32 - shardBits;
 
-export class PathIndex {
+export class PathIndex implements Compactable {
+  readonly #slab = new Slab();
+  /** The block of each shard. */
+  readonly #addresses: number[] = [];
   /** Slot i of a shard: the hash at 2i, and at 2i + 1 the node plus one, which is 0 in an empty slot. */
-  #shards = [new Int32Array(2 * firstSlots)];
+  #shards = [this.#allocate(0, 2 * firstSlots)];
   #counts = [0];
   /** Keeps the result of `warm`, so that the compiler does not eliminate its reads. */
   #warmed = 0;
@@ -65,15 +73,17 @@ export class PathIndex {
     if (this.#shards.length === 1 && this.#counts[0] === shardedFrom) this.#cut();
     const shard = this.#shardOf(hash);
     // Keep the load factor at most 5/8. Above it, probes for a missing path quickly get long.
-    if (16 * ++this.#counts[shard] > 5 * this.#shards[shard].length) this.#shards[shard] = doubled(this.#shards[shard]);
+    if (16 * ++this.#counts[shard] > 5 * this.#shards[shard].length) this.#resize(shard, 2);
     return put(this.#shards[shard], hash, node + 1);
   }
 
   #cut(): void {
     const [slots] = this.#shards;
-    this.#shards = Array.from({ length: 1 << shardBits }, () => new Int32Array(2 * firstSlots));
+    const [address] = this.#addresses;
+    this.#shards = Array.from({ length: 1 << shardBits }, (_, shard) => this.#allocate(shard, 2 * firstSlots));
     this.#counts = this.#shards.map(() => 0);
     for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) this.add(slots[at], slots[at + 1] - 1);
+    this.#slab.free(address, slots.byteLength);
   }
 
   /** Removes a node, which must have been added with the same `hash`. */
@@ -91,7 +101,45 @@ export class PathIndex {
       gap = at;
     }
     slots[gap + 1] = 0;
-    this.#counts[shard]--;
+    // Halve a shard at a load factor of 1/8.
+    if (16 * --this.#counts[shard] < slots.length && slots.length > 2 * keptSlots && this.#shards.length > 1)
+      this.#resize(shard, 1 / 2);
+  }
+
+  #allocate(shard: number, length: number): Int32Array {
+    this.#addresses[shard] = this.#slab.allocate(4 * length);
+    return this.#slab.ints(this.#addresses[shard], length).fill(0);
+  }
+
+  #resize(shard: number, factor: number): void {
+    const slots = this.#shards[shard];
+    const address = this.#addresses[shard];
+    const resized = (this.#shards[shard] = this.#allocate(shard, factor * slots.length));
+    for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) put(resized, slots[at], slots[at + 1]);
+    this.#slab.free(address, slots.byteLength);
+  }
+
+  get heldBytes(): number {
+    return this.#slab.heldBytes;
+  }
+
+  get unusedBytes(): number {
+    return this.#slab.unusedBytes;
+  }
+
+  get releasedBytes(): number {
+    return this.#slab.releasedBytes;
+  }
+
+  *compact(): Compaction {
+    if (!this.#slab.retireSparse()) return;
+    for (let shard = 0; shard < this.#shards.length; shard++) {
+      if (!this.#slab.isRetired(this.#addresses[shard])) continue;
+      const { length, byteLength } = this.#shards[shard];
+      this.#addresses[shard] = this.#slab.move(this.#addresses[shard], byteLength);
+      this.#shards[shard] = this.#slab.ints(this.#addresses[shard], length);
+      yield byteLength;
+    }
   }
 }
 
@@ -103,10 +151,4 @@ function put(slots: Int32Array, hash: number, value: number): boolean {
   slots[at] = hash;
   slots[at + 1] = value;
   return isKnown;
-}
-
-function doubled(slots: Int32Array): Int32Array<ArrayBuffer> {
-  const larger = new Int32Array(2 * slots.length);
-  for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) put(larger, slots[at], slots[at + 1]);
-  return larger;
 }

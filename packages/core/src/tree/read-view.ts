@@ -5,7 +5,9 @@ import { JuteWriter, decodeText, encodeText, records } from '@corral/protocol';
 import type { Acl, Zxid } from '@corral/protocol';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
 import { AclTable, openAclId } from './acl-table.ts';
-import { NodeStore, int, intRow, long, longRow } from './node-store.ts';
+import type { Compactor } from './compactor.ts';
+import { NodeStore } from './node-store.ts';
+import { int, long } from './row-table.ts';
 import { ownerKind, sessionOfOwner, ttlOf } from './owner.ts';
 import type { OwnerKind, OwnerOptions } from './owner.ts';
 import { TreeDigest } from './tree-digest.ts';
@@ -25,6 +27,7 @@ export abstract class ReadView {
   protected readonly ephemerals = new Map<bigint, Set<number>>();
   readonly acls = new AclTable();
   readonly digest: TreeDigest;
+  readonly memory: Compactor;
   readonly containers = new Set<number>();
   readonly ttls = new Set<number>();
   readonly #options: OwnerOptions;
@@ -40,6 +43,7 @@ export abstract class ReadView {
   constructor(options: TreeOptions) {
     this.#options = options;
     this.nodes = new NodeStore(options.hashSeed);
+    this.memory = this.nodes.memory;
     this.digest = new TreeDigest(this.nodes, options.crc32);
   }
 
@@ -54,9 +58,9 @@ export abstract class ReadView {
     return this.nodes.used;
   }
 
-  /** The indexes below `indexEnd` that no node has. */
-  get freeIndexes(): readonly number[] {
-    return this.nodes.freeIndexes;
+  /** The first index from `node` on that may be live. */
+  skipEmpty(node: number): number {
+    return this.nodes.skipEmpty(node);
   }
 
   isLive(node: number): boolean {
@@ -235,8 +239,8 @@ export abstract class ReadView {
   writeStat(node: number, to: JuteWriter): void {
     const ints = this.nodes.ints(node);
     const longs = this.nodes.longs(node);
-    const i = intRow(node);
-    const l = longRow(node);
+    const i = this.nodes.row(node);
+    const l = i >> 1;
     const high = ints[i + int.ownerHigh];
     const low = ints[i + int.ownerLow];
     const isOwned = (high | low) !== 0 && this.kind(node) === 'ephemeral';
@@ -273,8 +277,8 @@ export abstract class ReadView {
     let bytes = 4 + this.childCount(node) * (3 - this.pathLength(node));
     for (let child = this.firstChild(node); child >= 0;) {
       const ints = this.nodes.ints(child);
-      bytes += ints[intRow(child) + int.pathLength];
-      child = ints[intRow(child) + int.nextSibling];
+      bytes += ints[this.nodes.row(child) + int.pathLength];
+      child = ints[this.nodes.row(child) + int.nextSibling];
     }
     return bytes;
   }
@@ -285,25 +289,32 @@ export abstract class ReadView {
     to.int(this.childCount(node));
     for (let child = this.firstChild(node); child >= 0;) {
       const ints = this.nodes.ints(child);
-      const row = intRow(child);
+      const row = this.nodes.row(child);
       child = ints[row + int.nextSibling];
       this.nodes.slab.writeField(ints[row + int.pathAddress], prefix, ints[row + int.pathLength], to);
     }
   }
 
-  /** Everything that a snapshot holds of a node. Path and data are borrowed, until the next change of the tree. */
+  /** Everything that a snapshot holds of a node. Path and data are borrowed, until the tree changes or is compacted. */
   copyTo(to: SnapshotNode, node: number): SnapshotNode {
     const { slab } = this.nodes;
     const ints = this.nodes.ints(node);
-    const longs = this.nodes.longs(node);
-    const i = intRow(node);
-    const l = longRow(node);
+    const i = this.nodes.row(node);
     to.bytes = slab.chunk(ints[i + int.pathAddress]);
     to.pathStart = slab.offset(ints[i + int.pathAddress]);
     to.pathEnd = to.pathStart + ints[i + int.pathLength];
     to.dataBytes = slab.chunk(ints[i + int.dataAddress]);
     to.dataStart = slab.offset(ints[i + int.dataAddress]);
     to.dataLength = ints[i + int.dataLength];
+    return this.copyStatTo(to, node);
+  }
+
+  /** Like `copyTo` without path and data, so `to` may be kept: it refers to no chunk of the tree. */
+  copyStatTo(to: SnapshotNode, node: number): SnapshotNode {
+    const ints = this.nodes.ints(node);
+    const longs = this.nodes.longs(node);
+    const i = this.nodes.row(node);
+    const l = i >> 1;
     to.aclId = ints[i + int.aclId];
     to.czxid = longs[l + long.czxid];
     to.mzxid = longs[l + long.mzxid];

@@ -1,7 +1,7 @@
 import { crc32 } from '@corral/protocol';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Slab } from './slab.ts';
+import { Slab, chunkBytes } from './slab.ts';
 
 const size = fc.oneof(
   fc.integer({ min: 0, max: 300 }),
@@ -79,12 +79,23 @@ describe('memory', () => {
 
   test('of large blocks is given back, and their place is used again', () => {
     const slab = new Slab();
-    const before = slab.capacityBytes;
+    const before = slab.heldBytes;
     const first = slab.allocate(3 << 20);
-    expect(slab.capacityBytes).toBe(before + (3 << 20));
+    expect(slab.heldBytes).toBe(before + (3 << 20));
     slab.free(first, 3 << 20);
-    expect(slab.capacityBytes).toBe(before);
-    expect(slab.allocate(70_000)).toBe(first);
+    expect(slab.heldBytes).toBe(before);
+    expect(slab.allocate(4 << 20)).toBe(first);
+  });
+
+  test('of a chunk is released with its last block', () => {
+    const slab = new Slab(3);
+    for (const length of [1 << 20, 2 << 20, 3 << 19]) {
+      const blocks = Array.from({ length: (60 << 20) / length }, () => slab.allocate(length));
+      expect(Math.min(...blocks)).toBeGreaterThan(0);
+      for (const address of blocks) slab.free(address, length);
+      expect(slab.heldBytes).toBeLessThanOrEqual(chunkBytes);
+      expect(slab.unusedBytes).toBe(slab.heldBytes);
+    }
   });
 
   test('is not crossed at the end of a chunk', () => {
@@ -106,31 +117,31 @@ describe('memory', () => {
       const blocks = Array.from({ length: 200 }, (_, i) => slab.allocate(i * 9));
       for (const [i, address] of blocks.entries()) slab.free(address, i * 9);
     }
-    expect(slab.capacityBytes).toBeLessThanOrEqual(2 << 20);
+    expect(slab.heldBytes).toBeLessThanOrEqual(2 << 20);
   });
 
   test('can still be allocated when the address space is exhausted', () => {
     const slab = new Slab(1);
     while (slab.allocate(96) > 0);
     const content = contentOf(1, 100);
-    const before = slab.capacityBytes;
+    const before = slab.heldBytes;
     const addresses = [slab.store(content, 0, 100), slab.storeFrom(new DataView(content.buffer), 0, 100)];
     for (const address of addresses) {
       expect(read(slab, address, 100)).toEqual(content);
       expect(slab.crc32(address, 100, 0) >>> 0).toBe(crc32(content));
     }
     for (const address of addresses) slab.free(address, 100);
-    expect(slab.capacityBytes).toBe(before);
+    expect(slab.heldBytes).toBe(before);
   });
 
-  test('wastes at most a quarter of a block', () => {
+  test('wastes at most an eighth of a block', () => {
     for (let length = 129; length <= 65_536; length += 61) {
       const slab = new Slab();
       const [a, b] = [slab.allocate(length), slab.allocate(length)];
       const room = (b - a) * 8;
       if (room > 0 && room < 1 << 20) {
         expect(room).toBeGreaterThanOrEqual(length);
-        expect(room).toBeLessThanOrEqual(length * 1.25 + 8);
+        expect(room).toBeLessThanOrEqual(length * 1.125);
       }
     }
   });

@@ -4,7 +4,7 @@
 import { crc32, crc32OfView, encodeText } from '@corral/protocol';
 import type { DigestHalves } from '@corral/protocol';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
-import { int, intRow, long, longRow } from './node-store.ts';
+import { int, long } from './row-table.ts';
 import type { NodeStore } from './node-store.ts';
 
 const excludedPrefix = '/zookeeper/';
@@ -137,8 +137,8 @@ export class TreeDigest {
     const { czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, ownerHigh: high, ownerLow: low } = from;
     const digest = digestOfNode(content, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, high, low);
     const ints = this.#nodes.ints(node);
-    ints[intRow(node) + int.content] = content;
-    ints[intRow(node) + int.digest] = digest;
+    ints[this.#nodes.row(node) + int.content] = content;
+    ints[this.#nodes.row(node) + int.digest] = digest;
     this.sum.replace(0, digest);
   }
 
@@ -170,7 +170,7 @@ export class TreeDigest {
   #contentOf(node: number): number {
     const { slab } = this.#nodes;
     const ints = this.#nodes.ints(node);
-    const i = intRow(node);
+    const i = this.#nodes.row(node);
     const crc = slab.crc32(ints[i + int.pathAddress], ints[i + int.pathLength], 0);
     const address = ints[i + int.dataAddress];
     const length = Math.max(0, ints[i + int.dataLength]);
@@ -181,8 +181,8 @@ export class TreeDigest {
   #compute(node: number): number {
     const ints = this.#nodes.ints(node);
     const longs = this.#nodes.longs(node);
-    const i = intRow(node);
-    const l = longRow(node);
+    const i = this.#nodes.row(node);
+    const l = i >> 1;
     return digestOfNode(
       ints[i + int.content],
       longs[l + long.czxid],

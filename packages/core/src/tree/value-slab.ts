@@ -1,0 +1,44 @@
+// The slab of paths and data. Blocks do not record their node, so a compaction finds them by scanning the rows.
+
+import type { Compactable, Compaction } from './compactor.ts';
+import { int } from './row-table.ts';
+import type { RowTable } from './row-table.ts';
+import { Slab } from './slab.ts';
+
+/** The work of reading a row, and the overhead of moving a block, in bytes that could be copied instead. */
+const rowCost = 32;
+const moveCost = 128;
+const bytesPerStep = 1 << 16;
+
+export class ValueSlab extends Slab implements Compactable {
+  readonly #rows: RowTable;
+
+  constructor(rows: RowTable) {
+    super();
+    this.#rows = rows;
+  }
+
+  *compact(): Compaction {
+    if (!this.retireSparse()) return;
+    const rows = this.#rows;
+    let work = 0;
+    for (let node = 0, end = rows.used; node < end; node = rows.skipEmpty(node + 1)) {
+      work += rowCost;
+      if (rows.isLive(node))
+        work +=
+          this.#evacuate(node, int.pathAddress, int.pathLength) + this.#evacuate(node, int.dataAddress, int.dataLength);
+      if (work < bytesPerStep) continue;
+      yield work;
+      work = 0;
+    }
+  }
+
+  /** Moves a node's block if its chunk is retired, and returns the work done. */
+  #evacuate(node: number, addressField: number, lengthField: number): number {
+    const ints = this.#rows.ints(node);
+    const row = this.#rows.row(node);
+    if (!this.isRetired(ints[row + addressField])) return 0;
+    ints[row + addressField] = this.move(ints[row + addressField], ints[row + lengthField]);
+    return moveCost + ints[row + lengthField];
+  }
+}
