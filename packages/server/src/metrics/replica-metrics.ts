@@ -1,6 +1,6 @@
 // Maps the core's request statistics to metrics.
 
-import type { Probe, ReplicaStats } from '@corral/core';
+import type { EngineView, Probe, ReplicaStats } from '@corral/core';
 import { eventTypes, opNames, opcodes } from '@corral/protocol';
 import type { SummaryName } from './table.ts';
 import type { Metrics } from './registry.ts';
@@ -42,6 +42,13 @@ export function readRecorder(metrics: Metrics): (ms: number, count: number) => v
     wait.record(ms, count);
   };
 }
+
+export const treeMemoryGauges = ({
+  memory,
+}: EngineView['tree']): Record<'tree_memory_bytes' | 'tree_unused_bytes', number> => ({
+  tree_memory_bytes: memory.heldBytes,
+  tree_unused_bytes: memory.unusedBytes,
+});
 
 /** Copies the replica's request counters into the metrics registry. Called on each scrape. */
 export function copyRequestCounters(stats: ReplicaStats, metrics: Metrics): void {
