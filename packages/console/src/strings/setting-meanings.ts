@@ -57,12 +57,12 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   threads:
     '处理客户端连接和热点读请求的线程数。auto 为核数减一，最多 8 个；0 表示全部由主线程处理，主线程未饱和时最快。Apache 没有此项。',
   clientInputBytesMax:
-    '所有未接收完的请求的总字节数上限；超出时断开占用最多的地址中发送最慢的连接。0 表示不限。Apache 没有此项。',
+    '所有未接收完的请求的总字节数上限；超出时断开占用最多的地址中发送最慢的连接。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   clientOutputBytesMax:
-    '客户端尚未读取的响应和事件的总字节数上限；超出时断开积压最多的客户端。0 表示不限。Apache 没有此项。',
+    '客户端尚未读取的响应和事件的总字节数上限；超出时断开积压最多的客户端。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   watchBytesMax:
-    '单个连接的监听内存上限，每个监听按 100 字节加路径长度计算；超出时返回 ThrottledOp。0 表示不限。Apache 没有此项。',
-  watchTotalBytesMax: '所有连接的监听内存上限。',
+    '单个连接的监听内存上限，每个监听按 100 字节加路径长度计算；超出时返回 ThrottledOp。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
+  watchTotalBytesMax: '所有连接的监听内存上限。内存受限时默认值会降低，见容量规划。',
   'nio.sessionlessCnxnTimeout': '连接在此时间内未建立会话则关闭。',
   globalOutstandingLimit: '处理中的请求超过此数量时，暂停读取已有未完成请求的连接。',
   'jute.maxbuffer': '请求大小上限，也是节点数据的上限；客户端对响应有同样的限制。最大 64 MiB。',

@@ -25,6 +25,7 @@ import { secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { Membership } from './members.ts';
 import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
+import { memoryLimits, memorySettings } from './memory-limits.ts';
 import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts';
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
@@ -88,7 +89,7 @@ export function loadConfig(
   draft.ignored.push(...collected.ignored);
   takeAll(draft, collected.entries);
   const members = membersOf(draft, collected, readFile, input.cwd);
-  deriveValues(draft, collected, input.cwd);
+  deriveValues(draft, collected, input);
   checkMisreadDirectories(draft, listDir);
   const known = draft.problems.length;
   const { myId, isNewId } = readMyId(draft, collected, readFile, members !== undefined);
@@ -277,8 +278,10 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
 }
 
 /** Fills in settings derived from other settings, and defaults that differ with and without a configuration file. */
-function deriveValues(draft: Draft, collected: Collected, cwd: string): void {
+function deriveValues(draft: Draft, collected: Collected, { cwd, memory }: Pick<LoadInput, 'cwd' | 'memory'>): void {
   const { values, sources } = draft;
+  const limits = memoryLimits(memory, values.juteMaxBuffer);
+  for (const name of memorySettings) if (sources[name] === 'default') values[name] = limits[name];
   deriveTimeouts(values);
   if (values.juteMaxBufferExtra === derived) values.juteMaxBufferExtra = Math.max(1024, values.juteMaxBuffer);
   if (collected.configFile !== undefined && sources.dataDir === 'default') {

@@ -3,6 +3,7 @@
 //
 // A setting's description says where its default differs from Apache's. Each object below is a documentation section.
 
+import { fullLimits } from './memory-limits.ts';
 import {
   address,
   boolean,
@@ -32,6 +33,7 @@ const ms = { unit: 'milliseconds' } as const;
 const kibOrOff = integer({ min: -1, max: Number.MAX_SAFE_INTEGER, raisedToMin: true, unit: 'KiB' });
 /** Marks a value that is derived from other settings, as in Apache. */
 export const derived = -1;
+const scalesWithMemory = ' The default is lower where memory is limited; see the sizing guide.';
 
 const network = {
   clientPort: cfg('clientPort', port, undefined, 'Port for clients.', {
@@ -212,7 +214,7 @@ const limits = {
     property(
       'clientInputBytesMax',
       integer({ min: 0, unit: 'bytes' }),
-      64 << 20,
+      fullLimits.clientInputBytesMax,
       'Memory for partially received requests of all clients. Above it, the slowest sender of the address that ' +
         'uses the most is disconnected. 0 is no limit. Not in Apache.',
     ),
@@ -221,7 +223,7 @@ const limits = {
     property(
       'clientOutputBytesMax',
       integer({ min: 0, unit: 'bytes' }),
-      256 << 20,
+      fullLimits.clientOutputBytesMax,
       'Memory for unread replies and events of all clients. Above it, the client with the most is disconnected. ' +
         '0 is no limit. Not in Apache.',
     ),
@@ -230,7 +232,7 @@ const limits = {
     property(
       'watchBytesMax',
       integer({ min: 0, unit: 'bytes' }),
-      64 << 20,
+      fullLimits.watchBytesMax,
       'Memory for the watches of one connection: 100 bytes and the path for each. Further ones are refused with ' +
         'ThrottledOp. 0 is no limit. Not in Apache.',
     ),
@@ -239,7 +241,7 @@ const limits = {
     property(
       'watchTotalBytesMax',
       integer({ min: 0, unit: 'bytes' }),
-      512 << 20,
+      fullLimits.watchTotalBytesMax,
       'Memory for the watches of all connections, counted as for watchBytesMax.',
     ),
   ),
@@ -398,13 +400,13 @@ const operations = {
   logLevel: hot(
     start('logLevel', word(['trace', 'debug', 'info', 'warn', 'error', 'fatal']), 'info', 'Minimum log level.', {
       flag: '--log-level',
-      env: 'LOG_LEVEL',
-      image: 'ZOO_LOG_LEVEL',
+      env: 'LOG_LEVEL' + scalesWithMemory,
+      image: 'ZOO_LOG_LEVEL' + scalesWithMemory,
     }),
   ),
   logFormat: start('logFormat', word(['auto', 'json', 'pretty']), 'auto', 'auto is pretty on a terminal, else JSON.', {
-    flag: '--log-format',
-    env: 'LOG_FORMAT',
+    flag: '--log-format' + scalesWithMemory,
+    env: 'LOG_FORMAT' + scalesWithMemory,
   }),
 };
 

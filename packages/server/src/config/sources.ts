@@ -8,6 +8,7 @@ import type { PropertyEntry } from './properties.ts';
 import type { ImageLogins } from './image-logins.ts';
 import { imageVariables } from './image-variables.ts';
 import type { ImageServerId } from './image-variables.ts';
+import type { AvailableMemory } from './memory-limits.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
@@ -23,6 +24,8 @@ export interface LoadInput {
   readonly readFile: (path: string) => string | undefined;
   /** The names in a directory; none when it cannot be listed. */
   readonly listDir: (path: string) => readonly string[];
+  /** By default, that of this process. */
+  readonly memory?: AvailableMemory;
 }
 
 export interface Collected {

@@ -8,14 +8,13 @@ import { useFastChecksums } from '../checksums/simd.ts';
 import { hasClientTls, requiredSchemes } from '../config/check-security.ts';
 import type { Config } from '../config/load.ts';
 import type { Membership } from '../config/members.ts';
+import { memoryLimits } from '../config/memory-limits.ts';
 
 /** Apache gives a standalone server the number 1 in its session ids. */
 const standaloneSessionServerId = 1;
 const outputBytesMax = 1 << 20;
 /** Time to wait for a better vote after reaching a quorum (ZooKeeper's finalizeWait). */
 const finalizeMs = 200;
-/** Memory for transactions that learners may still need. */
-const commitLogBytes = 32 << 20;
 
 /** Additional options for a member of an ensemble. */
 export function ensembleOptions(
@@ -35,7 +34,7 @@ export function ensembleOptions(
     electionMaxMs: config.notificationIntervalMaxMs,
     electionFinalizeMs: finalizeMs,
     commitLogCount: config.commitLogCount,
-    commitLogBytes,
+    commitLogBytes: memoryLimits().commitLogBytes,
     forceSnapshotSync: config.forceSnapshotSync,
     counterMax: config.epochTxnsMax,
     leaderServes: config.leaderServes,

@@ -1,6 +1,7 @@
 // Runs replays of this server's data directory, one at a time. A replay reads 64 KiB per turn of the event loop.
 
 import { ProblemError } from '@corral/api';
+import { memoryLimits } from '../../../config/memory-limits.ts';
 import { HistoryError, observed } from '../../../history/archive.ts';
 import type { Archive } from '../../../history/archive.ts';
 import { appliedLog, storedSnapshots } from '../../../history/directory.ts';
@@ -12,7 +13,6 @@ import type { Call } from '../context/call.ts';
 import { refusalFor } from '../web/callers.ts';
 
 const waitingMax = 16;
-const memoryMax = 256 << 20;
 const problemCodes = { notFound: 'NotFound', gap: 'Conflict', conflict: 'Conflict', tooLarge: 'TooLarge' } as const;
 
 export class Replays {
@@ -47,7 +47,7 @@ async function archiveOf({ host, facts, signal }: Call): Promise<Archive> {
     lastZxid,
     lastTime: Date.now(),
     ttlNodes: !extendedTypes ? 'off' : emulate353 ? '3.5.3' : 'on',
-    memoryMax,
+    memoryMax: memoryLimits().replayBytesMax,
     log: (after) => appliedLog(readerOf(tree, logDir), after, lastZxid),
   };
   return observed(archive, () => {

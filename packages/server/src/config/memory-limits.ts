@@ -1,0 +1,57 @@
+// The default limits on memory. They shrink with the container's memory and with Node's heap limit, so that a limit
+// applies before the kernel or V8 ends the process.
+
+import { getHeapStatistics } from 'node:v8';
+
+/** In bytes; Infinity where there is no limit. */
+export interface AvailableMemory {
+  readonly container: number;
+  readonly heap: number;
+}
+
+export interface MemoryLimits {
+  readonly clientInputBytesMax: number;
+  readonly clientOutputBytesMax: number;
+  readonly watchBytesMax: number;
+  readonly watchTotalBytesMax: number;
+  /** Transactions that learners may still need. */
+  readonly commitLogBytes: number;
+  /** The past tree that a history request rebuilds. */
+  readonly replayBytesMax: number;
+}
+
+const mebibyte = 1 << 20;
+/** The part of the heap limit that the young generation and an empty server take. */
+const reservedHeapBytes = 80 * mebibyte;
+
+export const availableMemory = (): AvailableMemory => ({
+  container: process.constrainedMemory() || Infinity,
+  heap: getHeapStatistics().heap_size_limit,
+});
+
+/** `frameBytes` is jute.maxbuffer: the buffers must still hold the largest request and reply. */
+export function memoryLimits({ container, heap }: AvailableMemory = availableMemory(), frameBytes = 0): MemoryLimits {
+  const upTo = (mebibytes: number, bytes: number): number =>
+    Math.min(mebibytes, Math.max(1, Math.floor(bytes / mebibyte))) * mebibyte;
+  // While its table grows, a watch can take twice the memory that is counted for it.
+  const watchTotalBytesMax = upTo(512, Math.min(container / 8, (heap - reservedHeapBytes) / 3));
+  return {
+    clientInputBytesMax: upTo(64, Math.max(container / 32, 4 * frameBytes)),
+    clientOutputBytesMax: upTo(256, Math.max(container / 8, 4 * frameBytes)),
+    watchBytesMax: upTo(64, watchTotalBytesMax / 2),
+    watchTotalBytesMax,
+    commitLogBytes: upTo(32, container / 32),
+    replayBytesMax: upTo(256, container / 8),
+  };
+}
+
+/** The limits where memory is plentiful. */
+export const fullLimits: MemoryLimits = memoryLimits({ container: Infinity, heap: Infinity });
+
+/** The limits that are settings. */
+export const memorySettings = [
+  'clientInputBytesMax',
+  'clientOutputBytesMax',
+  'watchBytesMax',
+  'watchTotalBytesMax',
+] as const;
