@@ -34,7 +34,7 @@ import type { QuotaUsage } from '../metrics/source.ts';
 import { memberStatus, memberGauges } from './member-status.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { ServerMode } from '../util/server-mode.ts';
-import { copyRequestCounters } from '../metrics/replica-metrics.ts';
+import { copyRequestCounters, treeMemoryGauges } from '../metrics/replica-metrics.ts';
 import { processGauges } from '../metrics/process-gauges.ts';
 import { dataDirs } from '../storage/restore.ts';
 import type { AuditLog } from '../security/audit-log.ts';
@@ -198,6 +198,7 @@ export class HostStatus implements ServerStatus {
       client_output_bytes: memory.outputBytes,
       ephemerals_count: tree.ephemeralCount,
       approximate_data_size: tree.dataBytes,
+      ...treeMemoryGauges(tree),
       global_sessions: sessions.size,
       local_sessions: locals.size,
       connection_drop_probability: this.#view.throttle.shedShare,
