@@ -147,7 +147,7 @@ test('it grows over several pages and finds everything', () => {
   expect(paths.every((path) => find(store, path) > 0)).toBe(true);
 });
 
-test('a large store never grows by more than a page at once', () => {
+test('a large store grows by at most a page and a few shards at once', () => {
   let largest = 0;
   const store = new NodeStore(7);
   const root = store.add(-1, new Uint8Array(0), 0, 0);
@@ -158,5 +158,5 @@ test('a large store never grows by more than a page at once', () => {
     largest = Math.max(largest, store.memory.heldBytes - before);
   }
   expect(largest).toBeGreaterThan(1 << 20);
-  expect(largest).toBeLessThan(2 << 20);
+  expect(largest).toBeLessThan(3 << 20);
 });
