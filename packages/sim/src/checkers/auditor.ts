@@ -125,6 +125,7 @@ export class Auditor {
   restored(sid: number, replace: () => void): void {
     const view = this.ghost.server(sid);
     view.history.added = view.history.shrunk = view.committedAtTrunc = undefined;
+    view.isDamaged = view.hasLostData = false;
     replace();
     this.#knownSnapshots.set(sid, new Set(view.history.snapshots));
     this.#knownEpochs.set(sid, { accepted: view.history.acceptedEpoch, current: view.history.currentEpoch });

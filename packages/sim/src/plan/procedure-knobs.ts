@@ -18,11 +18,11 @@ const smallLimits = {
 
 /** The knob `procedure` is a 1-based index into this list. */
 const procedures = [
-  { name: 'growStandalone', percent: 0, needs: { ...three, observers: 0, localSessions: 0 } },
+  { name: 'growStandalone', percent: 3, needs: { ...three, observers: 0, localSessions: 0 } },
   { name: 'editMembers', percent: 1, needs: { ...three, observers: 0, joiners: 2 } },
   { name: 'reconfigure', percent: 1, needs: { ...three, reconfigs: 1, joiners: 1 } },
   { name: 'replaceDisks', percent: 1, needs: three },
-  { name: 'restoreFiles', percent: 0, needs: three },
+  { name: 'restoreFiles', percent: 2, needs: three },
   { name: 'restoreBackup', percent: 1, needs: { ...plain, reconfigs: 0, joiners: 0 } },
   { name: 'leaveUnattended', percent: 0, needs: { ...three, ...smallLimits, observers: 1 } },
 ] as const;

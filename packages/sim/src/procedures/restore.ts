@@ -51,6 +51,7 @@ export function restoreBackup(operator: Operator): void {
   );
   state.finish();
   moveOnAndStop(operator);
+  if (random.chance(50)) loseAllLogs(operator);
   ghost.rollBack(lastZxid);
   ghost.historyId = 0;
   // To the checkers, the step to the new epoch is one closeSession for each session, and for the null session.
@@ -83,6 +84,22 @@ function moveOnAndStop(operator: Operator): void {
   for (const node of operator.servers) if (operator.random.chance(50)) node.kill();
   operator.write(6);
   operator.stopAll();
+}
+
+/** A reason for a restore. The snapshots may all be equal, but a leader that lacks a commit breaks invariant 15. */
+function loseAllLogs(operator: Operator): void {
+  const { cluster, servers } = operator;
+  cluster.note('* every member loses its logs');
+  for (const node of servers) {
+    node.hasInjectedDamage = true;
+    cluster.auditor.damaged(node.sid);
+    for (const path of historyFiles(node.disk)) if (path.includes('/log.')) node.disk.remove(path);
+    node.disk.syncDir(dataDir);
+  }
+  for (const node of servers) node.start();
+  cluster.run(cluster.knobs.initLimitMs);
+  operator.stopAll();
+  for (const node of servers) node.hasInjectedDamage = false;
 }
 
 function install(disk: SimDisk, backup: Backup): void {

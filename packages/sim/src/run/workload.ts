@@ -167,7 +167,10 @@ export class Workload {
     const other = others.find(({ server }) => ghost.server(server).applied < zxid) ?? others.at(0);
     if (other === undefined && this.clients.length < 3) this.addClient(this.clients.length + 1);
     this.#cluster.queue.after(this.#random.between(1, 5), () => {
-      for (const question of syncThenRead('/a')) other?.submit(question);
+      // A write needs no sync to find a node whose creation was acknowledged.
+      if (op.kind === 'create' && paths.some((path) => path === op.path) && this.#random.chance(50))
+        other?.submit({ kind: 'set', path: op.path, value: `echo ${++this.#written}` });
+      else for (const question of syncThenRead('/a')) other?.submit(question);
     });
   }
 
