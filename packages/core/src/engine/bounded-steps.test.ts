@@ -12,6 +12,7 @@ import { MemoryReplica, plainOptions } from '../testing/memory-replica.ts';
 import { digests } from '../testing/started-cluster.ts';
 import { frameOf } from '../testing/test-client.ts';
 import { NodeStore } from '../tree/node-store.ts';
+import { chunkBytes } from '../tree/slab.ts';
 
 /** Enough that a walk through all of them, or a copy of their rows, is far beyond every bound here. */
 const nodes = 50_000;
@@ -37,7 +38,8 @@ class Meter {
     };
     for (const type of [Uint8Array, Int32Array]) {
       const construct = (_: unknown, args: unknown[]): object => {
-        if (typeof args[0] === 'number') this.#bytes += args[0] * type.BYTES_PER_ELEMENT;
+        // A chunk of the tree is only address space until blocks are cut from it, which node-store.test.ts bounds.
+        if (typeof args[0] === 'number' && args[0] !== chunkBytes) this.#bytes += args[0] * type.BYTES_PER_ELEMENT;
         return Reflect.construct(type, args) as object;
       };
       vi.stubGlobal(type.name, new Proxy(type, { construct }));

@@ -182,6 +182,7 @@ export class Pipeline implements Next {
     this.sessions.expire();
     this.connections.expire();
     this.ctx.throttle.sweep(this.ctx.now);
+    if (this.ctx.tree.memory.tick()) this.ctx.work.ask();
   }
 
   /** Continues the work that exceeded the budget of the previous event loop turn. */
@@ -189,6 +190,7 @@ export class Pipeline implements Next {
     const { work, watches, sessions, locals } = this.ctx;
     work.turn();
     if (!watches.sweep(sweptPerTurn)) work.ask();
+    if (this.ctx.tree.memory.slice()) work.ask();
     if (sessions.hasMore || locals.hasMore) this.sessions.expire();
     this.connections.turn();
   }

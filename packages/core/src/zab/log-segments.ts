@@ -66,9 +66,9 @@ export class LogSegments {
     while (this.#freeBytes > freeBytesMax) this.#freeBytes -= this.#free.shift()!.length;
   }
 
-  /** Drops the segment that has been free for longest, so that memory returns after a burst. */
+  /** Drops the oldest quarter of the free segments, so that memory returns after a burst. */
   shrink(): void {
-    this.#freeBytes -= this.#free.shift()?.length ?? 0;
+    for (const { length } of this.#free.splice(0, Math.ceil(this.#free.length / 4))) this.#freeBytes -= length;
   }
 
   #next(needed: number): Uint8Array {

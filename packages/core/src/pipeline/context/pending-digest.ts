@@ -63,7 +63,7 @@ export class PendingDigest {
   #of(node: DigestedNode): number {
     const { index, createdBy, writtenBy, childrenBy, storedOwner } = node;
     const was = this.#node;
-    if (index >= 0) this.#tree.copyTo(was, index);
+    if (index >= 0) this.#tree.copyStatTo(was, index);
     return digestOfNode(
       node.content,
       createdBy === undefined ? was.czxid : createdBy.zxid,
