@@ -28,7 +28,7 @@ maxClientCnxns: 60
 maxSessionTimeout: 40000
 fourlwCommandsWhitelist: srvr, mntr, ruok
 autopurge:
-  snapRetainCount: 10
+  snapRetainCount: null
   purgeInterval: 1
 logLevel: info
 extraConfiguration: ''

@@ -51,9 +51,14 @@ syncLimit={{ int64 .syncLimit }}
 maxClientCnxns={{ int64 .maxClientCnxns }}
 maxSessionTimeout={{ int64 .maxSessionTimeout }}
 4lw.commands.whitelist={{ .fourlwCommandsWhitelist }}
-autopurge.snapRetainCount={{ int64 .autopurge.snapRetainCount }}
+{{- /* An explicit count overrides the disk budget, so the default values set none. */}}
+{{- $snapshots := .autopurge.snapRetainCount | default 10 | int64 }}
+{{- $isHourly := eq (toString .autopurge.purgeInterval) "1" }}
+{{- if or .autopurge.snapRetainCount (not $isHourly) }}
+autopurge.snapRetainCount={{ $snapshots }}
+{{- end }}
 autopurge.purgeInterval={{ kindIs "string" .autopurge.purgeInterval | ternary .autopurge.purgeInterval (int64 .autopurge.purgeInterval) }}
-{{- if and (eq (toString .autopurge.snapRetainCount) "10") (eq (toString .autopurge.purgeInterval) "1") }}
+{{- if and (eq $snapshots 10) $isHourly }}
 history.retainHours=24
 {{- end }}
 quorumListenOnAllIPs=true
