@@ -93,9 +93,11 @@ export class Kubelet {
   async #syncDns(): Promise<void> {
     const records = (await this.#api.list<Endpoints>('endpoints')).flatMap(({ metadata, subsets = [] }) => {
       const domain = `${metadata.name}.${namespace}.svc.cluster.local`;
+      // The short name stands for the search domains of a pod's resolver.
+      const namesOf = (pod: string): string[] => [`${pod}.${domain}`, `${pod}.${metadata.name}`, domain];
       return subsets
         .flatMap(({ addresses = [] }) => addresses)
-        .flatMap(({ ip, hostname }) => (hostname ? [`${ip} ${hostname}.${domain}`, `${ip} ${domain}`] : []));
+        .flatMap(({ ip, hostname }) => (hostname ? namesOf(hostname).map((name) => `${ip} ${name}`) : []));
     });
     // As in a cache, the name of a deleted pod lingers: it goes when the next pod comes, or with the Service.
     if (records.length > 0 && records.every((record) => this.#records.includes(record))) return;

@@ -2,7 +2,7 @@
 
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -13,6 +13,7 @@ import { run, start, stop } from '../../harness/process.ts';
 import { executable } from '../one-file/build.ts';
 
 interface Container {
+  readonly image: string;
   readonly address: string;
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -31,6 +32,7 @@ const numberOf = (address: string): string => /\d+$/.exec(address)![0];
 export class Machine {
   readonly dir = tempDir();
   readonly #root = join(this.dir, 'root');
+  readonly #busyboxRoot = join(this.dir, 'busybox');
   readonly #hosts = join(this.#root, 'etc/hosts');
   readonly #forwards = new Map<string, number>();
   /** The namespaces last as long as this process. */
@@ -40,9 +42,10 @@ export class Machine {
 
   async start(ipv6: boolean): Promise<void> {
     this.#ipv6 = ipv6;
-    await aptInstall(['iproute2', 'util-linux']);
+    await aptInstall(['iproute2', 'util-linux', 'busybox-static']);
     await run('sh', [asset('deploy/image-root.sh'), await executable(), this.#root]);
-    for (const name of ['dev', 'proc']) mkdirSync(join(this.#root, name));
+    for (const name of ['sh', 'cat', 'cp', 'mkdir'])
+      cpSync('/bin/busybox', join(this.#busyboxRoot, 'usr/local/bin', name));
     writeFileSync(join(this.#root, 'etc/host.conf'), 'multi on\n');
     // An unknown name is then NXDOMAIN, as in a cluster, and not a DNS outage.
     writeFileSync(join(this.#root, 'etc/nsswitch.conf'), 'hosts: files\n');
@@ -103,12 +106,13 @@ export class Machine {
   }
 
   /** The command is process 1, and the root is read-only. */
-  run({ address, command, env, mounts, user }: Container): ChildProcessWithoutNullStreams {
-    for (const { to } of mounts) mkdirSync(join(this.#root, to), { recursive: true });
+  run({ image, address, command, env, mounts, user }: Container): ChildProcessWithoutNullStreams {
+    const root = image.includes('/busybox:') ? this.#busyboxRoot : this.#root;
+    for (const dir of ['dev', 'proc', ...mounts.map(({ to }) => to)]) mkdirSync(join(root, dir), { recursive: true });
     return start('nsenter', [
       ...this.#inside('nsenter', `--net=/run/netns/n${numberOf(address)}`),
       ...['unshare', '--mount', '--pid', '--fork', '--kill-child'],
-      ...['sh', asset('tests/packaging/one-file/container.sh'), this.#root, String(user), String(user), workDir],
+      ...['sh', asset('tests/packaging/one-file/container.sh'), root, String(user), String(user), workDir],
       ...mounts.map(({ from, to }) => `${from}:${to}`),
       ...['--', ...imageVariables, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)],
       ...['--', ...command],

@@ -34,10 +34,10 @@ interface Probe {
   failureThreshold: number;
 }
 
-interface Container extends Partial<Record<ProbeName, Probe>> {
+export interface Container extends Partial<Record<ProbeName, Probe>> {
   image: string;
   command: string[];
-  args: string[];
+  args?: string[];
   env?: {
     name: string;
     value?: string;
@@ -52,6 +52,7 @@ export interface PodManifest extends Manifest {
     terminationGracePeriodSeconds: number;
     restartPolicy: string;
     securityContext: { runAsUser: number };
+    initContainers?: Container[];
     containers: [Container];
     volumes: Volume[];
   };

@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ended, killGroup } from '../../harness/process.ts';
 import type { Machine } from './machine.ts';
-import type { PodManifest, ProbeName, Volume } from './objects.ts';
+import type { Container, PodManifest, ProbeName, Volume } from './objects.ts';
 
 /** The decoded data of ConfigMaps, Secrets and claims, by `Kind/name`. */
 export type Sources = ReadonlyMap<string, Record<string, string>>;
@@ -39,7 +39,7 @@ export class Pod {
       mkdirSync(this.#dirOf(volume), { recursive: true });
       // As with fsGroup, root owns a volume. The group may write, unless the files come from the cluster.
       chownSync(this.#dirOf(volume), 0, manifest.spec.securityContext.runAsUser);
-      chmodSync(this.#dirOf(volume), (volume.projected ?? volume.secret) ? 0o755 : 0o2775);
+      chmodSync(this.#dirOf(volume), (volume.projected ?? volume.configMap ?? volume.secret) ? 0o755 : 0o2775);
     }
   }
 
@@ -65,8 +65,13 @@ export class Pod {
   /** Runs the container as `restartPolicy` says. */
   async run(sources: Sources): Promise<void> {
     this.phase = 'Running';
+    const { initContainers = [], containers } = this.#manifest.spec;
+    for (const container of initContainers) {
+      const [code] = await ended(this.#spawn(container, sources));
+      if (code !== 0) throw new Error(`an init container of ${this.name} ended with ${code}: ${this.log}`);
+    }
     while (!this.isTerminating) {
-      const child = (this.#process = this.#spawn(sources));
+      const child = (this.#process = this.#spawn(containers[0], sources));
       void this.#supervise(child);
       const [code] = await ended(child);
       [this.#process, this.isReady] = [undefined, false];
@@ -122,21 +127,21 @@ export class Pod {
     return response.statusCode === 200 ? body : undefined;
   }
 
-  #spawn(sources: Sources): ChildProcess {
-    const { containers, volumes, securityContext } = this.#manifest.spec;
-    const [{ command, args, env: variables = [], volumeMounts }] = containers;
+  #spawn(container: Container, sources: Sources): ChildProcess {
+    const { volumes, securityContext } = this.#manifest.spec;
+    const { image, command, args = [], env: variables = [], volumeMounts } = container;
     const env: Record<string, string> = {};
     const fields: Record<string, string> = { 'metadata.name': this.name, 'status.podIP': this.address };
     const expand = (word: string): string => word.replace(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? all);
-    for (const { name, value, valueFrom: { secretKeyRef: secret, fieldRef } = {} } of variables) {
+    for (const { name, value = '', valueFrom: { secretKeyRef: secret, fieldRef } = {} } of variables) {
       if (secret) env[name] = sources.get(`Secret/${secret.name}`)![secret.key];
-      else env[name] = fieldRef ? fields[fieldRef.fieldPath] : expand(value!);
+      else env[name] = fieldRef ? fields[fieldRef.fieldPath] : expand(value);
     }
     const mounts = volumeMounts.map(({ name, mountPath }) => {
       return { from: this.#dirOf(volumes.find((volume) => volume.name === name)!), to: mountPath };
     });
     const [{ address }, user] = [this, securityContext.runAsUser];
-    const child = this.#machine.run({ address, command: [...command, ...args].map(expand), env, mounts, user });
+    const child = this.#machine.run({ image, address, command: [...command, ...args].map(expand), env, mounts, user });
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => (this.log += chunk.toString()));
     return child;

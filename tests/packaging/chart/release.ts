@@ -32,6 +32,12 @@ export class Release {
   readonly kubelet = new Kubelet(this.api, this.#machine);
   readonly #workload = new Workload([], { clients: 1, rate: 5 });
 
+  /** Where clients reach the pods, and their default login. The manifest of `corral init` differs from the chart. */
+  access: { domain: string; tlsPort: number; login?: Login } = {
+    domain: `corral-headless.${namespace}.svc.cluster.local`,
+    tlsPort: 3181,
+  };
+
   /** Starts an empty cluster that lasts as long as the current test. */
   static async prepare({ ipv6 = false } = {}): Promise<Release> {
     const release = new Release();
@@ -137,9 +143,9 @@ export class Release {
     };
   }
 
-  async endpoint(ordinal: number, { tls, sasl }: Login = {}): Promise<Endpoint> {
-    const servername = `${podName(ordinal)}.corral-headless.${namespace}.svc.cluster.local`;
-    const port = await this.#machine.forward(servername, tls ? 3181 : 2181);
+  async endpoint(ordinal: number, { tls, sasl }: Login = this.access.login ?? {}): Promise<Endpoint> {
+    const servername = `${podName(ordinal)}.${this.access.domain}`;
+    const port = await this.#machine.forward(servername, tls ? this.access.tlsPort : 2181);
     return { host: '127.0.0.1', port, ...(tls && { tls: { ...tls, servername } }), ...(sasl && { sasl }) };
   }
 

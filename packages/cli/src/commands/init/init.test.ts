@@ -174,3 +174,13 @@ it.each(['--no-member-tls', '--reconfig'])('a pod of the manifest with %s loads 
     ignored: [],
   });
 });
+
+it.each([
+  ['3888', 3889],
+  ['3889', 3890],
+])('with election port %s, the pods of the manifest coordinate their stops on port %i', async (election, port) => {
+  await init('--ensemble', '3', '--no-member-tls', '--election-port', election);
+  const [policy, statefulSet] = (await text('kubernetes', 'corral.yaml')).split('---\n').slice(-2);
+  expect(policy.split('- from:')[1]).toContain(`{ port: ${port} }`);
+  expect(statefulSet).toContain(`{ name: POD_STATE_PORT, value: '${port}' }`);
+});

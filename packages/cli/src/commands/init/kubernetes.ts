@@ -11,8 +11,12 @@ const name = 'corral';
 const peers = `${name}-peers`;
 const adminPort = 8080;
 
-/** The pod's termination grace period: time to hand over leadership and finish the writes in flight. */
-const graceSeconds = 60;
+/** The port of the pods' supervisors: the chart's, unless the server uses it. */
+function statePort(ports: Plan['ports']): number {
+  let port = 3889;
+  while (Object.values(ports).includes(port)) port++;
+  return port;
+}
 
 type KubernetesPlan = Pick<Plan, 'members' | 'ports' | 'reconfig' | 'tls'>;
 
@@ -40,6 +44,8 @@ export function kubernetesManifest(plan: KubernetesPlan): string {
   const voters = plan.members.filter(({ role }) => role === 'participant').length;
   return `# ${voters} servers that vote, one per node of the cluster. Before use: set the image, and the size and class of the
 # volumes. Clients connect to ${name}:${ports.client}.
+# Running pods without POD_STATE_PORT stop even if the quorum needs them. Replace those only while all pods are ready:
+#   kubectl rollout status statefulset/${name} && kubectl apply -f corral.yaml
 ${plan.tls.length > 0 ? `# The pods need the secret ${name}-tls, which "corral init" writes to kubernetes/secret.yaml.\n` : ''}${documents.join('---\n')}`;
 }
 
@@ -137,7 +143,7 @@ spec:
 
 const networkPolicy = ({
   ports,
-}: KubernetesPlan): string => `# Only the servers may connect to the quorum and election ports.
+}: KubernetesPlan): string => `# Only the servers may connect to the quorum, election and state ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -157,6 +163,7 @@ spec:
       ports:
         - { port: ${ports.quorum} }
         - { port: ${ports.election} }
+        - { port: ${statePort(ports)} }
 `;
 
 function statefulSet({ members, ports, tls, reconfig }: KubernetesPlan): string {
@@ -179,7 +186,10 @@ spec:
     metadata:
       labels: { app: ${name} }
     spec:
-      terminationGracePeriodSeconds: ${graceSeconds}
+      # A deleted pod keeps voting until the others have a quorum without it, for at most this long.
+      terminationGracePeriodSeconds: 86400
+      # As process 1, the server would miss a SIGTERM that comes while Node starts, and run for the whole period.
+      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -242,23 +252,28 @@ const container = (ports: Plan['ports'], reconfig: boolean): string => `      co
         - name: ${name}
           image: corral:latest
           command: [corral, server, ${configFile(reconfig)}]
-          # Unsets the defaults of the image: all settings are in zoo.cfg.
           env:
+            # The pods agree over this port on which of them may stop.
+            - { name: POD_STATE_PORT, value: '${statePort(ports)}' }
+            # Unsets the defaults of the image: all settings are in zoo.cfg.
 ${indented(unsetVariables, 12)}          ports:
             - { name: client, containerPort: ${ports.client} }
             - { name: quorum, containerPort: ${ports.quorum} }
             - { name: election, containerPort: ${ports.election} }
+            - { name: state, containerPort: ${statePort(ports)} }
             - { name: admin, containerPort: ${adminPort} }
           # Allow five minutes to load a large tree.
           startupProbe:
             httpGet: { path: /livez, port: admin }
             periodSeconds: 5
             failureThreshold: 60
+            terminationGracePeriodSeconds: 60
           livenessProbe:
             httpGet: { path: /livez, port: admin }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           # In the quorum and caught up with the leader.
           readinessProbe:
             httpGet: { path: /readyz, port: admin }

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Member } from '@corral/protocol';
-import { askServer, fourLetterWord } from '@corral/server/cluster';
+import { askAdmin, askServer, fourLetterWord } from '@corral/server/cluster';
 import { queryTimeoutMs } from '../../connection/servers.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { hostOf } from './mounted.ts';
@@ -31,7 +31,7 @@ export type AskPeer = (member: Member) => Promise<Peer>;
 const dnsSettledSeconds = 60;
 
 /**
- * The port on which pods report their shutdown state to each other. Set only by charts whose grace period lets a pod
+ * The port on which pods report their shutdown state to each other. Set only by manifests whose grace period lets a pod
  * delay its exit. It is an environment variable because older images would reject an unknown flag.
  */
 export function statePortOf({ POD_STATE_PORT: text }: NodeJS.ProcessEnv): number | undefined {
@@ -51,7 +51,12 @@ export async function serveState(self: Member, port: number, host: string, state
   return server.on('error', () => undefined).unref();
 }
 
-export async function askPeer(member: Member, statePort: number | undefined, host = hostOf(member)): Promise<Peer> {
+export async function askPeer(
+  member: Member,
+  statePort: number | undefined,
+  host = hostOf(member),
+  adminPort?: number,
+): Promise<Peer> {
   // Query the state first, so that a pod that exits between the two requests counts as down.
   const answer =
     statePort === undefined
@@ -62,7 +67,10 @@ export async function askPeer(member: Member, statePort: number | undefined, hos
   // Check the name in the answer: a cached IP address may now belong to another pod, which must not count twice.
   if (state !== undefined && name !== hostOf(member))
     return { state: undefined, problem: 'another pod has its address' };
-  const facts = await askServer({ host, port: member.client?.port ?? 2181 }, queryTimeoutMs);
+  const client = { host, port: member.client?.port ?? 2181 };
+  const facts = await (adminPort === undefined
+    ? askServer(client, queryTimeoutMs)
+    : askAdmin(client, adminPort, queryTimeoutMs));
   if (facts.kind !== 'serving') return { state, problem: facts.reason };
   if (facts.mode === 'read-only') return { state, problem: 'it has no leader' };
   return { state, problem: state === 'stopping' ? 'it is stopping' : undefined };

@@ -12,9 +12,12 @@ import { digestId } from '../../nodes/acl-text.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
+import { reconfigure } from '../cluster/reconfigure.ts';
 import { Keys } from './keys.ts';
+import { Membership } from './membership.ts';
 import { Mounted, podOf, superUser } from './mounted.ts';
 import { statePortOf } from './peers.ts';
+import { superLogin } from './scale.ts';
 import { supervise } from './supervisor.ts';
 import type { SupervisedPod } from './supervisor.ts';
 import { decodeFile } from '../../lib/user-input.ts';
@@ -27,6 +30,7 @@ export interface StartFlags {
 }
 
 export interface Prepared extends SupervisedPod {
+  readonly mounted: Mounted;
   /** The arguments of `corral server`. */
   readonly argv: readonly string[];
   /** Picks up renewed certificates. Returns false if the initial member list has changed and the server must restart. */
@@ -42,10 +46,18 @@ const ownKeys =
 /** Runs until the server ends, and resolves to its exit code. */
 export async function start(pod: string, flags: StartFlags, globals: GlobalOptions, context: Context): Promise<number> {
   const statePort = statePortOf(context.env);
-  const { argv, refresh, ...supervised } = prepare(pod, flags);
+  const { argv, refresh, mounted, ...supervised } = prepare(pod, flags);
   const stop = new AbortController();
+  const reconciler: SupervisedPod['reconciler'] = (view, isTerminating) => {
+    const membership = new Membership(view);
+    const login = superLogin([view.self], mounted, globals);
+    return async () => {
+      const change = await membership.next(mounted.members());
+      if (change !== undefined && !isTerminating()) await reconfigure(change, { yes: true }, login(), context);
+    };
+  };
   if (statePort === undefined) process.once('SIGTERM', () => stop.abort());
-  else await supervise(supervised, statePort, stop, { globals, context });
+  else await supervise({ ...supervised, reconciler }, statePort, stop, context.stderr);
   let lastProblem = '';
   const timer = setInterval(() => {
     try {

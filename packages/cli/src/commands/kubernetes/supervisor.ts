@@ -1,20 +1,18 @@
-// Supervises a pod's server: applies the chart's member list until SIGTERM, then decides when the server may stop.
+// Supervises a pod's server, for the Helm chart and for the manifest of `corral init`: after SIGTERM, decides when it may stop.
 
-import { reconfigure } from '../cluster/reconfigure.ts';
 import type { Context } from '../../lib/context.ts';
 import { pause } from '../../lib/time.ts';
-import type { GlobalOptions } from '../../connection/with-client.ts';
-import { Membership } from './membership.ts';
 import { hostOf, podOf } from './mounted.ts';
-import type { Mounted } from './mounted.ts';
 import { askPeer, hasLostName, serveState } from './peers.ts';
-import { superLogin } from './scale.ts';
 import { Termination } from './termination.ts';
 import type { PodView } from './termination.ts';
 
 export interface SupervisedPod extends Pick<PodView, 'self' | 'members'> {
-  readonly mounted: Mounted;
   readonly listenAddress: string;
+  /** Checks the pods on this AdminServer port instead of their client ports, which may require a certificate. */
+  readonly adminPort?: number;
+  /** Creates the step that changes the members. It is repeated until SIGTERM. */
+  readonly reconciler?: (view: PodView, isTerminating: () => boolean) => () => Promise<void>;
 }
 
 const pollMs = 1000;
@@ -22,26 +20,22 @@ const stopMsMax = 60_000;
 
 /** Resolves once the state port is open. Aborts `stop` when the server is to stop, and ends when `stop` is aborted. */
 export async function supervise(
-  { self, members, mounted, listenAddress }: SupervisedPod,
+  { self, members, listenAddress, adminPort, reconciler }: SupervisedPod,
   statePort: number,
   stop: AbortController,
-  { globals, context }: { readonly globals: GlobalOptions; readonly context: Context },
+  stderr: Context['stderr'],
 ): Promise<void> {
   let lastLine = '';
   const log = (line: string): void => {
-    if (line !== lastLine) context.stderr.write(`${(lastLine = line)}\n`);
+    if (line !== lastLine) stderr.write(`${(lastLine = line)}\n`);
   };
   const ask: PodView['ask'] = (member) =>
-    member === self ? askPeer(self, undefined, '127.0.0.1') : askPeer(member, statePort);
+    member === self
+      ? askPeer(self, undefined, '127.0.0.1', adminPort)
+      : askPeer(member, statePort, hostOf(member), adminPort);
   const view = { self, members, ask, log, now: () => performance.now() };
-  const membership = new Membership(view);
-  const login = superLogin([self], mounted, globals);
   let termination: Termination | undefined;
-
-  async function followList(): Promise<void> {
-    const change = await membership.next(mounted.members());
-    if (change !== undefined && termination === undefined) await reconfigure(change, { yes: true }, login(), context);
-  }
+  const reconcile = reconciler?.(view, () => termination !== undefined);
 
   async function pollTermination(current: Termination): Promise<void> {
     let reason = await current.poll();
@@ -61,7 +55,7 @@ export async function supervise(
       await pause(pollMs, stop.signal);
       if (stop.signal.aborted) return;
       try {
-        await (current === undefined ? followList() : pollTermination(current));
+        await (current === undefined ? reconcile?.() : pollTermination(current));
       } catch (error) {
         log(`${podOf(self)} waits to ${current ? 'stop' : 'reconfigure'}: ${(error as Error).message}`);
       }

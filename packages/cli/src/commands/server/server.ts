@@ -21,8 +21,13 @@ export async function server({ argv, ...service }: Service): Promise<number> {
         argv: rest,
       });
     default:
-      return runServer(verb === 'start-foreground' ? rest : argv, service.context.env);
+      return runInForeground({ ...service, argv: verb === 'start-foreground' ? rest : argv });
   }
+}
+
+async function runInForeground({ argv, cwd, context }: Service): Promise<number> {
+  if (context.env['POD_STATE_PORT'] === undefined) return runServer(argv, context.env);
+  return (await import('../kubernetes/supervised-server.ts')).runSupervised(argv, cwd, context);
 }
 
 /** The entry point when the program is invoked as zkServer. */
