@@ -1,5 +1,5 @@
 // Writes the transaction log. Each file is named after its first zxid, and each batch ends with a durability mark
-// (log/durable-mark.ts).
+// (log/durable-mark.ts). The header says whether the file is still open (log/open-header.ts).
 
 import { JuteWriter } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -7,6 +7,8 @@ import { invariant } from '../base/invariant.ts';
 import { durableMark, markBytes } from '../log/durable-mark.ts';
 import { logFileName } from '../log/file-names.ts';
 import { logFileHeader } from '../log/log-codec.ts';
+import { sectorBytes } from '../log/log-scanner.ts';
+import { openHeader } from '../log/open-header.ts';
 import { wait } from './steps.ts';
 import type { Steps } from './steps.ts';
 import type { LogFile, Storage } from './storage.ts';
@@ -17,6 +19,7 @@ export class LogWriter {
   readonly #dir: string;
   /** Buffer for the durability mark. It is reused, since one write is in flight at a time. */
   readonly #mark = new JuteWriter(markBytes);
+  readonly #header = logFileHeader();
   #file: LogFile | undefined;
   #path = '';
   /** File offset of the next record. */
@@ -49,15 +52,21 @@ export class LogWriter {
     this.#file = file;
     this.#path = path;
     this.#position = 0;
-    const header = logFileHeader();
+    const header = openHeader(0);
+    // The header is durable first: records without one could not be told from a log that has lost its first sector.
+    yield file.write(0, [header]);
     yield* this.#write(file, [header, records], header.length + records.length);
     yield this.#storage.syncDir(this.#dir);
     return path;
   }
 
   *#write(file: LogFile, parts: readonly Uint8Array[], bytes: number): Steps {
-    const end = this.#position + bytes;
-    yield file.write(this.#position, [...parts, durableMark(end, this.#position, this.#mark)]);
+    const start = this.#position;
+    const end = start + bytes;
+    // A write within one sector always leaves one of the two durability marks.
+    const mayTear = (start % sectorBytes) + bytes + markBytes > sectorBytes;
+    const header = mayTear && start > 0 ? openHeader(start, this.#header) : undefined;
+    yield file.write(start, [...parts, durableMark(end, start, this.#mark)], header);
     this.#position = end;
   }
 
@@ -70,7 +79,7 @@ export class LogWriter {
   *recreate(): Steps<string> {
     invariant(this.#file !== undefined, 'a log file must be open to be recreated');
     this.#storage.files.makeDir(this.#dir);
-    yield* writeAtomically(this.#storage, this.#path, this.#file.read(this.#position));
+    yield* writeAtomically(this.#storage, this.#path, asClosed(this.#file.read(this.#position)));
     yield* this.close();
     return this.#path;
   }
@@ -80,6 +89,16 @@ export class LogWriter {
     const file = this.#file;
     this.#file = undefined;
     this.#isFull = false;
-    if (file !== undefined) yield file.finish(this.#position);
+    if (file !== undefined) yield file.finish(this.#position, logFileHeader());
+  }
+}
+
+/** Gives the content of an open log the header of a closed one. */
+function* asClosed(chunks: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  let header = logFileHeader();
+  for (const chunk of chunks) {
+    chunk.set(header.subarray(0, chunk.length));
+    header = header.subarray(chunk.length);
+    yield chunk;
   }
 }

@@ -68,8 +68,8 @@ export class PlainFiles implements Files {
     this.disk.rename(temporary, path);
     this.disk.syncDir(parent(path));
   }
-  rewrite(path: string, offset: number, length: number): void {
-    this.disk.write(path, offset, this.disk.read(path, offset, length));
+  rewrite(path: string, offset: number, content: Uint8Array | number): void {
+    this.disk.write(path, offset, typeof content === 'number' ? this.read(path, offset, content) : content);
   }
   sync(path: string): void {
     this.disk.sync(path);
@@ -125,14 +125,22 @@ export class PlainStorage implements Storage {
   createLog(path: string): Task<LogFile> {
     const disk = this.#disk;
     const file: LogFile = {
-      write: (position, parts) => this.#durably(path, () => disk.write(path, position, joined(parts))),
+      write: (position, parts, header) =>
+        this.#durably(path, () => {
+          if (header !== undefined) disk.write(path, 0, header);
+          disk.write(path, position, joined(parts));
+        }),
       isInPlace: (size) =>
         this.#change('cache', () => {
           const dir = parent(path);
           return disk.list(dir).includes(path.slice(dir.length + 1)) && disk.size(path) >= size;
         }),
       read: (size) => [disk.read(path, 0, size)],
-      finish: (size) => this.#durably(path, () => disk.truncate(path, size)),
+      finish: (size, header) =>
+        this.#durably(path, () => {
+          if (header !== undefined) disk.write(path, 0, header);
+          disk.truncate(path, size);
+        }),
     };
     return this.#change('cache', () => {
       disk.create(path, 'exclusive');

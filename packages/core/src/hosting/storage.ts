@@ -26,8 +26,11 @@ export interface Storage {
 }
 
 export interface LogFile {
-  /** Writes the parts consecutively and durably. Does not sync the directory. */
-  write(position: number, parts: readonly Uint8Array[]): Task;
+  /**
+   * Writes the parts consecutively and durably. Does not sync the directory. `header` replaces the first bytes of the
+   * file, but need not become durable, and may be skipped to save I/O.
+   */
+  write(position: number, parts: readonly Uint8Array[], header?: Uint8Array): Task;
   /** Checks that the path still refers to this file, not to a copy, and that it has at least `size` bytes. */
   isInPlace(size: number): Task<boolean>;
   /**
@@ -35,8 +38,8 @@ export interface LogFile {
    * the next.
    */
   read(size: number): Iterable<Uint8Array>;
-  /** Truncates the file to `size`, syncs it and closes it. */
-  finish(size: number): Task;
+  /** Replaces the first bytes by `header`, truncates the file to `size`, syncs it and closes it. */
+  finish(size: number, header?: Uint8Array): Task;
 }
 
 /** A temporary file. Recovery ignores it until it is renamed. */

@@ -1,7 +1,7 @@
 // A durability mark follows the last record of the active log. It states the offset up to which the log was durable
 // when the last batch was submitted. A power failure may keep later sectors of a batch and lose earlier ones; without
 // the mark, that would look like corruption of acknowledged data. The mark has a zero where a record has its length, so
-// any reader of the format treats it as the end of the log. The next batch overwrites it.
+// any reader of the format treats it as the end of the log. The next batch overwrites it (see open-header.ts).
 
 import { JuteReader, JuteWriter } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';

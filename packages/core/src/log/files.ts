@@ -30,8 +30,8 @@ export interface Files {
   remove(path: string): void;
   /** Writes a whole file: temporary name, fsync, rename, fsync of the directory. */
   writeDurably(path: string, bytes: Uint8Array): void;
-  /** Rewrites a range with its current content, so that the next `sync` writes it to the disk. */
-  rewrite(path: string, offset: number, length: number): void;
+  /** Overwrites a range, for the next `sync` to make durable. A length as `content` writes the current bytes again. */
+  rewrite(path: string, offset: number, content: Uint8Array | number): void;
   /** fsync of a file. */
   sync(path: string): void;
   /** fsync of a directory. */

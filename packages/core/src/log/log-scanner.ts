@@ -6,6 +6,7 @@ import type { Zxid } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
 import { blankRestOfMark, isMarkStart, markBytes, markFirstByte, readCutMark, readMark } from './durable-mark.ts';
 import { endOfRecord, logHeaderBytes, logHeaderProblem, recordPrefixBytes } from './log-codec.ts';
+import { readOpenHeader } from './open-header.ts';
 import { peekZxid, txnHeaderBytes } from './txn-codec.ts';
 
 export interface LogSource {
@@ -51,8 +52,8 @@ const recordBytesMax = 1 << 28;
 /** A disk persists whole sectors; a hole left by power loss starts and ends at their borders. */
 export const sectorBytes = 512;
 /**
- * Minimum surviving bytes that identify a partly overwritten durability mark. With fewer, a later mark must show that
- * the damaged range was never durable.
+ * Minimum surviving bytes that identify a partly overwritten durability mark. With fewer, a later mark or the header must
+ * show that the damaged range was never durable.
  */
 const keptBytesMin = 4;
 /** Minimum run of zeros that counts as an unwritten sector. Shorter runs occur in intact payloads. */
@@ -68,6 +69,8 @@ interface NoRecord {
 }
 
 export class LogScanner {
+  /** If the log was never closed: the offset from which a write may have been in flight, according to its header. */
+  readonly openFrom: number | undefined;
   readonly #source: LogSource;
   #window: Uint8Array = new Uint8Array(0);
   #windowAt = 0;
@@ -83,8 +86,8 @@ export class LogScanner {
       return;
     }
     const reason = logHeaderProblem(this.#view(0, logHeaderBytes));
-    if (reason === undefined) return;
-    this.#end = this.#headerIsTorn() ? { kind: 'torn', offset: 0, reason } : { kind: 'header', offset: 0, reason };
+    if (reason === undefined) this.openFrom = readOpenHeader(this.#view(0, logHeaderBytes));
+    else this.#end = this.#headerIsTorn() ? { kind: 'torn', offset: 0, reason } : { kind: 'header', offset: 0, reason };
   }
 
   /** Even the header can be missing when the very first write was interrupted. */
@@ -177,15 +180,15 @@ export class LogScanner {
     return kept >= keptBytesMin || this.#wasUnconfirmed(offset);
   }
 
-  /** True if a durability mark proves that nothing at or after `offset` was reported durable. */
+  /** True if the newest durable offset on record, in a durability mark or the header, is not after `offset`. */
   #wasUnconfirmed(offset: number): boolean {
     const durableTo = this.#confirmedTo(offset);
     return durableTo >= 0 && durableTo <= offset;
   }
 
-  /** The highest durable offset in any durability mark at or after `offset`; -1 if there is no mark. */
+  /** The highest durable offset in any durability mark at or after `offset`, or in the header; -1 if there is none. */
   #confirmedTo(offset: number): number {
-    let durableTo = -1;
+    let durableTo = this.openFrom ?? -1;
     for (let block = offset; block < this.#source.size; block += windowBytes) {
       const bytes = this.#source.read(block, windowBytes + markBytes);
       for (

@@ -238,6 +238,7 @@ class Recovery<T extends RecoveryTarget> {
     this.#options.progress?.({ file: path, replayed: this.#replayed });
     if (previous < 0 && scanner.ending.kind !== 'damaged') this.#checkWasEmpty(path, log);
     this.#settleEnding(path, log, following, scanner.ending);
+    if (scanner.openFrom !== undefined && following === undefined) this.#repairs.close(path);
   }
 
   /**

@@ -1,6 +1,7 @@
 // Collects the disk changes of a recovery and applies them at its end, so that a refused start changes nothing.
 
 import { markBytes, readMark } from './durable-mark.ts';
+import { logFileHeader } from './log-codec.ts';
 import { sectorBytes } from './log-scanner.ts';
 import { forgetNewestLog, isListed } from './newest-log.ts';
 import type { Files, HistoryDirs } from './files.ts';
@@ -50,6 +51,15 @@ export class Repairs {
   /** Schedules a truncation. Nothing after `offset` may have been acknowledged. */
   cut(path: string, offset: number): void {
     this.#changes.push(() => this.#files.truncate(path, offset));
+  }
+
+  /** Schedules marking a log as closed, after its other repairs. From then on, a hole in it is damage. */
+  close(path: string): void {
+    this.#changes.push(() => {
+      if (this.#removed.has(path)) return;
+      this.#files.rewrite(path, 0, logFileHeader());
+      this.#files.sync(path);
+    });
   }
 
   /**

@@ -85,14 +85,17 @@ interface Ending {
 
 async function endingOf(reader: LogReader, dir: string, { name }: NamedFile, next?: NamedFile): Promise<Ending> {
   let [from, slices, last] = [logHeaderBytes, 0, 0];
+  const [files, file] = [new NodeFiles(), join(dir, name)];
+  const scan = (offset: number): LogScanner =>
+    new LogScanner({ size: files.size(file), read: (at, length) => files.read(file, at, length) }, offset);
+  const { openFrom = Infinity } = scan(from);
   for await (const slice of reader.slicesOf(name, { after: -1, upTo: Infinity }, 'newest')) {
     if (slices === 0 && slice.last + 1 === next?.zxid) return { last: slice.last, end: slice.end };
     from = slice.offset;
-    // Scan the last two slices of the log file, because the last may hold nothing but a torn record.
-    if (++slices === 2) break;
+    // Start before anything that may be torn: the last slice, and the last batch of a log that was never closed.
+    if (++slices >= 2 && from < openFrom) break;
   }
-  const [files, file] = [new NodeFiles(), join(dir, name)];
-  const scanner = new LogScanner({ size: files.size(file), read: (at, length) => files.read(file, at, length) }, from);
+  const scanner = scan(from);
   // Skip damage between records: a replay finds it by the checksum, and only if it needs that record.
   do for (let record = scanner.next(); record !== undefined; record = scanner.next()) last = record.zxid;
   while (scanner.resume());

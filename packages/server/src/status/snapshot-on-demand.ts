@@ -1,14 +1,11 @@
 // The admin command `snapshot`: writes a regular snapshot to the data directory and streams it to the caller.
 
-import { createReadStream } from 'node:fs';
+import { readChunks } from '../storage/snapshot-disk.ts';
 import type { TakenSnapshot } from './server-status.ts';
 import type { EngineHost } from '../host/host.ts';
 
 export async function takeSnapshotFile(host: EngineHost): Promise<TakenSnapshot> {
   const { zxid, path, bytes } = await host.storeSnapshot();
   // Open the file lazily, so that a caller that disconnects early leaks no descriptor.
-  async function* read(): AsyncGenerator<Uint8Array> {
-    yield* createReadStream(path);
-  }
-  return { zxid, bytes, read };
+  return { zxid, bytes, read: () => readChunks(path) };
 }

@@ -18,17 +18,30 @@ let spare: ArrayBuffer | undefined;
 export class Stage {
   readonly zeros: Uint8Array;
   readonly #bytes: Uint8Array<ArrayBuffer>;
+  /** The first block of the file, once appends have moved past it. */
+  readonly #first: Uint8Array;
   /** File offsets of the data at the beginning of `#bytes`. `#start` is block-aligned. */
   #start = 0;
   #end = 0;
 
   constructor() {
     // O_DIRECT needs aligned memory, and in JavaScript only WebAssembly memory is known to be page-aligned.
-    const pages = (stageBytes + zerosBytes) >> 16;
+    const pages = Math.ceil((stageBytes + zerosBytes + blockBytes) / 2 ** 16);
     const memory = spare ?? new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer;
     spare = undefined;
     this.#bytes = new Uint8Array(memory, 0, stageBytes);
-    this.zeros = new Uint8Array(memory, stageBytes);
+    this.zeros = new Uint8Array(memory, stageBytes, zerosBytes);
+    this.#first = new Uint8Array(memory, stageBytes + zerosBytes, blockBytes);
+  }
+
+  /**
+   * Replaces the first bytes of the file before an append at `position`. Returns the first block if it needs a write of
+   * its own, because that append does not include it.
+   */
+  setHeader(header: Uint8Array, position: number): Uint8Array | undefined {
+    this.#rewind(position);
+    (this.#start === 0 ? this.#bytes : this.#first).set(header);
+    return this.#start === 0 ? undefined : this.#first;
   }
 
   /** Yields the block-aligned writes that store `parts` at `position`. Each is valid until the next is requested. */
@@ -44,8 +57,7 @@ export class Stage {
         if (from === part.length) break;
         // Write all but the last block and keep that one buffered, because the next append may begin in it.
         yield [this.#start, this.#bytes.subarray(0, stageBytes - blockBytes)];
-        this.#bytes.copyWithin(0, stageBytes - blockBytes);
-        this.#start = this.#end - blockBytes;
+        this.#dropBefore(this.#end - blockBytes);
       }
     }
     const used = this.#end - this.#start;
@@ -57,10 +69,15 @@ export class Stage {
       throw new Error(
         `append at offset ${position} is outside the end of the log (bytes ${this.#start} to ${this.#end})`,
       );
-    const start = position - (position % blockBytes);
-    this.#bytes.copyWithin(0, start - this.#start, position - this.#start);
-    this.#start = start;
     this.#end = position;
+    this.#dropBefore(position - (position % blockBytes));
+  }
+
+  #dropBefore(start: number): void {
+    if (start === this.#start) return;
+    if (this.#start === 0) this.#first.set(this.#bytes.subarray(0, blockBytes));
+    this.#bytes.copyWithin(0, start - this.#start, this.#end - this.#start);
+    this.#start = start;
   }
 
   /** Hands the buffer to the next log file. Call it only after the last write has finished. */

@@ -6,7 +6,8 @@ import { stat } from 'node:fs/promises';
 import type { LogFile, Task } from '@corral/core';
 import { blockBytes, stageFor } from './direct-io.ts';
 import type { Stage } from './direct-io.ts';
-import { errorCode } from './node-files.ts';
+import { errorCode, statOf } from './node-files.ts';
+import { durableWriteFlag } from './platform.ts';
 import { task } from './task.ts';
 
 export interface LogFileOptions {
@@ -25,9 +26,9 @@ type Identity = Pick<fs.Stats, 'ino' | 'dev'>;
 interface Descriptors {
   /** File descriptor for reading and truncating. */
   readonly plain: number;
-  /** File descriptor for appends. O_DSYNC makes each write durable without a separate fsync. */
+  /** File descriptor for appends, with O_DSYNC where that makes a write durable. */
   readonly append: number;
-  /** File descriptor for preallocation. It lacks O_DSYNC, so that each chunk of zeros is synced only once. */
+  /** File descriptor for preallocation and header updates. It lacks O_DSYNC. */
   readonly fill: number;
 }
 
@@ -35,6 +36,9 @@ const fillBytesMin = 256 * 1024;
 const fillBytesMax = 1024 * 1024;
 /** Preallocation pauses above this average append size, where writing each block twice costs more than it saves. */
 const filledAppendBytesMax = 128 * 1024;
+/** A header update is a write of its own, so one is made only after this time, or this many skipped ones. */
+const headerEveryMs = 100;
+const headersSkippedMax = 64;
 const zeros = new Uint8Array(fillBytesMin);
 
 export class NodeLogFile implements LogFile {
@@ -53,7 +57,13 @@ export class NodeLogFile implements LogFile {
   #filling = false;
   #fillEnabled: boolean;
   #afterFilling: (() => void) | undefined;
-  /** An I/O error from preallocation. Once set, every write fails with it. */
+  /** True if a write is durable when it returns. */
+  readonly #writesThrough: boolean;
+  /** The header update in flight. Never rejects. */
+  #headerWrite: Promise<void> | undefined;
+  #headerDue = 0;
+  #headersSkipped = 0;
+  /** An I/O error from preallocation or a header update. Once set, every write fails with it. */
   #failure: Error | undefined;
 
   private constructor(path: string, options: LogFileOptions, identity: Identity, fds: Descriptors, stage?: Stage) {
@@ -62,19 +72,20 @@ export class NodeLogFile implements LogFile {
     this.#options = options;
     this.#fds = fds;
     this.#stage = stage;
+    this.#writesThrough = options.forceSync && durableWriteFlag() !== 0;
     this.#fillEnabled = options.preallocBytes > 0;
   }
 
   /** Fails if the file exists. The new name is durable only after an fsync of the directory. */
   static async create(path: string, options: LogFileOptions): Promise<NodeLogFile> {
-    const { O_CREAT, O_EXCL, O_RDWR, O_DSYNC, O_DIRECT } = fs.constants;
+    const { O_CREAT, O_EXCL, O_RDWR, O_DIRECT } = fs.constants;
     const { forceSync, preallocBytes } = options;
     const fds = [await open(path, O_CREAT | O_EXCL | O_RDWR)];
     try {
       const mayBeDirect = forceSync && preallocBytes > 0 && preallocBytes % blockBytes === 0;
       const stage = mayBeDirect ? await stageFor(path) : undefined;
       const flags = O_RDWR | (stage === undefined ? 0 : O_DIRECT);
-      fds.push(await open(path, flags | (forceSync ? O_DSYNC : 0)));
+      fds.push(await open(path, flags | (forceSync ? durableWriteFlag() : 0)));
       fds.push(await open(path, flags));
       const [plain, append, fill] = fds;
       return new NodeLogFile(path, options, await stat(path), { plain, append, fill }, stage);
@@ -84,14 +95,33 @@ export class NodeLogFile implements LogFile {
     }
   }
 
-  write(position: number, parts: readonly Uint8Array[]): Task {
-    if (position > 0 || this.#options.forceSync) return (done) => this.#write(position, parts, done);
+  write(position: number, parts: readonly Uint8Array[], header?: Uint8Array): Task {
     // Recovery treats a newest log without records as corrupt, so sync the first batch even with forceSync=no.
-    return (done) =>
-      this.#write(position, parts, (error) => {
-        if (error !== undefined) done(error);
-        else fs.fdatasync(this.#fds.append, (failure) => done(failure ?? undefined));
-      });
+    const mustSync = !this.#writesThrough && (this.#options.forceSync || position === 0);
+    return (done) => {
+      if (header !== undefined) this.#updateHeader(header, position);
+      this.#write(position, parts, mustSync ? this.#afterSync(done) : done);
+    };
+  }
+
+  #afterSync(done: Done): Done {
+    return (error) => {
+      if (error !== undefined) done(error);
+      else fs.fdatasync(this.#fds.append, (failure) => done(failure ?? undefined));
+    };
+  }
+
+  /** No append waits for this write. */
+  #updateHeader(header: Uint8Array, position: number): void {
+    if (this.#headerWrite !== undefined) return;
+    const bytes = this.#stage === undefined ? header.slice() : this.#stage.setHeader(header, position);
+    const now = performance.now();
+    if (bytes === undefined || (now < this.#headerDue && ++this.#headersSkipped < headersSkippedMax)) return;
+    this.#headerDue = now + headerEveryMs;
+    this.#headersSkipped = 0;
+    this.#headerWrite = call((done) => fs.write(this.#fds.fill, bytes, 0, bytes.length, 0, done))
+      .catch((error: unknown) => void (this.#failure ??= error as Error))
+      .finally(() => (this.#headerWrite = undefined));
   }
 
   #write(position: number, parts: readonly Uint8Array[], done: Done): void {
@@ -190,14 +220,16 @@ export class NodeLogFile implements LogFile {
     }
   }
 
-  finish(size: number): Task {
-    return task(() => this.#finish(size));
+  finish(size: number, header?: Uint8Array): Task {
+    return task(() => this.#finish(size, header));
   }
 
-  async #finish(size: number): Promise<void> {
+  async #finish(size: number, header: Uint8Array | undefined): Promise<void> {
     this.#fillEnabled = false;
     if (this.#filling) await new Promise<void>((resolve) => (this.#afterFilling = resolve));
+    await this.#headerWrite;
     try {
+      if (header !== undefined) await call((done) => fs.write(this.#fds.plain, header, 0, header.length, 0, done));
       await call((done) => fs.ftruncate(this.#fds.plain, size, done));
       if (this.#options.forceSync) await call((done) => fs.fsync(this.#fds.plain, done));
     } finally {
@@ -205,15 +237,6 @@ export class NodeLogFile implements LogFile {
       const { plain, append, fill } = this.#fds;
       for (const fd of [fill, append, plain]) await call((done) => fs.close(fd, done));
     }
-  }
-}
-
-async function statOf(path: string): Promise<fs.Stats | undefined> {
-  try {
-    return await stat(path);
-  } catch (error) {
-    if (errorCode(error) === 'ENOENT') return undefined;
-    throw error;
   }
 }
 

@@ -122,8 +122,9 @@ export class NodeFiles implements Files {
     this.syncDir(path.dirname(file));
   }
 
-  rewrite(file: string, offset: number, length: number): void {
-    withFile(file, 'r+', (fd) => writeFully(fd, this.read(file, offset, length), offset));
+  rewrite(file: string, offset: number, content: Uint8Array | number): void {
+    const bytes = typeof content === 'number' ? this.read(file, offset, content) : content;
+    withFile(file, 'r+', (fd) => writeFully(fd, bytes, offset));
   }
 
   sync(file: string): void {
@@ -143,6 +144,16 @@ export const temporaryPrefix = '.tmp-';
 /** The errno name of a failed system call. */
 export function errorCode(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
+}
+
+/** Undefined if there is no such file. */
+export async function statOf(file: string): Promise<fs.Stats | undefined> {
+  try {
+    return await fs.promises.stat(file);
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  }
 }
 
 /** Throws ENOTDIR if the path exists but is not a directory. */

@@ -2,16 +2,19 @@
 
 import { open, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, normalize } from 'node:path';
 import type { LogFile, NewFile, Storage, Task } from '@corral/core';
 import { GzipWriter } from './gzip-writer.ts';
 import { NodeLogFile } from './log-file.ts';
 import { LoopStalls } from './loop-stalls.ts';
-import { NodeFiles, errorCode, copyPermissions, temporaryName } from './node-files.ts';
+import { NodeFiles, errorCode, copyPermissions, statOf, temporaryName } from './node-files.ts';
+import { onSnapshotDisk } from './snapshot-disk.ts';
 import { verifySnapshot } from './snapshot-files.ts';
 import { task } from './task.ts';
 
 export interface LogOptions {
+  /** The log directory. Any other counts as the snapshot disk. */
+  readonly dir?: string;
   /** If false (forceSync=no), writes are acknowledged without waiting for the disk. */
   readonly forceSync: boolean;
   /** preAllocSize in bytes, applied in steps of at most 1 MiB; 0 disables preallocation. */
@@ -23,24 +26,34 @@ export interface LogOptions {
   readonly syncWarningMs?: number;
 }
 
+/** Turns file system calls into a task. */
+type Runner = <T>(work: () => Promise<T>) => Task<T>;
+const limitedTask: Runner = (work) => task(() => onSnapshotDisk(work));
+
 const plainLog: LogOptions = { forceSync: true, preallocBytes: 0, warn: () => undefined };
 const syncWarningMsDefault = 1000;
 
 export class NodeStorage implements Storage {
   readonly files = new NodeFiles();
   readonly #log: LogOptions;
+  readonly #logDir: string | undefined;
   readonly #stalls = new LoopStalls();
   /** Size and mtime of each verified snapshot, by path, so that a purge does not read it again. */
   readonly #verified = new Map<string, string>();
 
   constructor(log: LogOptions = plainLog) {
     this.#log = log;
+    this.#logDir = log.dir && normalize(log.dir);
+  }
+
+  #runnerFor(dir: string): Runner {
+    return normalize(dir) === this.#logDir ? task : limitedTask;
   }
 
   readonly pause: Task = (done) => void setImmediate(() => done(undefined));
 
   names(dir: string): Task<readonly string[]> {
-    return task(async () => {
+    return this.#runnerFor(dir)(async () => {
       try {
         return await readdir(dir);
       } catch (error) {
@@ -52,13 +65,13 @@ export class NodeStorage implements Storage {
 
   createLog(path: string): Task<LogFile> {
     return task(async () => {
-      this.#ensureDirectory(path);
+      await this.#ensureDirectory(path);
       const file = await NodeLogFile.create(path, this.#log);
       return {
-        write: (position, parts) => this.#timed(file.write(position, parts)),
+        write: (position, parts, header) => this.#timed(file.write(position, parts, header)),
         isInPlace: (size) => file.isInPlace(size),
         read: (size) => file.read(size),
-        finish: (size) => file.finish(size),
+        finish: (size, header) => file.finish(size, header),
       };
     });
   }
@@ -85,25 +98,26 @@ export class NodeStorage implements Storage {
   }
 
   create(path: string): Task<NewFile> {
-    return task(() => {
-      this.#ensureDirectory(path);
-      return AtomicFile.begin(path);
+    const runner = this.#runnerFor(dirname(path));
+    return runner(async () => {
+      await this.#ensureDirectory(path);
+      return AtomicFile.begin(path, runner);
     });
   }
 
   /** Recreates a deleted data directory (deleted-files.ts). Halting instead would lose the data that is only in memory. */
-  #ensureDirectory(path: string): void {
-    this.files.makeDir(dirname(path));
+  async #ensureDirectory(path: string): Promise<void> {
+    if ((await statOf(dirname(path))) === undefined) this.files.makeDir(dirname(path));
   }
 
   remove(path: string): Task {
     this.#verified.delete(path);
-    return task(() => unlink(path));
+    return this.#runnerFor(dirname(path))(() => unlink(path));
   }
 
   /** Directories are synced even with forceSync=no. */
   syncDir(dir: string): Task {
-    return task(async () => {
+    return this.#runnerFor(dir)(async () => {
       const handle = await open(dir, 'r');
       try {
         await handle.sync();
@@ -115,7 +129,7 @@ export class NodeStorage implements Storage {
 
   verifySnapshot(path: string): Task<boolean> {
     return task(async () => {
-      const { size, mtimeMs } = await stat(path);
+      const { size, mtimeMs } = await onSnapshotDisk(() => stat(path));
       const identity = `${size}:${mtimeMs}`;
       if (this.#verified.get(path) === identity) return true;
       if (!(await verifySnapshot(path))) return false;
@@ -131,24 +145,31 @@ class AtomicFile implements NewFile {
   readonly #temporary: string;
   readonly #handle: FileHandle;
   readonly #gzip: GzipWriter | undefined;
+  readonly #task: Runner;
   #written = 0;
 
-  private constructor(path: string, temporary: string, handle: FileHandle) {
+  private constructor(path: string, temporary: string, handle: FileHandle, runner: Runner) {
+    this.#task = runner;
     this.#path = path;
     this.#temporary = temporary;
     this.#handle = handle;
     if (path.endsWith('.gz')) this.#gzip = new GzipWriter((bytes) => this.#append(bytes));
   }
 
-  static async begin(path: string): Promise<AtomicFile> {
+  static async begin(path: string, runner: Runner): Promise<AtomicFile> {
     const temporary = temporaryName(path);
+    const old = await statOf(path);
     const handle = await open(temporary, 'wx');
-    copyPermissions(path, handle.fd);
-    return new AtomicFile(path, temporary, handle);
+    if (old !== undefined) {
+      const { mode, uid, gid } = await handle.stat();
+      // That call blocks the event loop, and is rarely needed.
+      if (mode !== old.mode || uid !== old.uid || gid !== old.gid) copyPermissions(path, handle.fd);
+    }
+    return new AtomicFile(path, temporary, handle, runner);
   }
 
   write(bytes: Uint8Array): Task {
-    return task(() => this.#gzip?.write(bytes) ?? this.#append(bytes));
+    return this.#task(() => this.#gzip?.write(bytes) ?? this.#append(bytes));
   }
 
   async #append(bytes: Uint8Array): Promise<void> {
@@ -162,7 +183,7 @@ class AtomicFile implements NewFile {
 
   /** Syncs the file and verifies its size on disk, because older data may be purged once this file exists. */
   sync(): Task<number> {
-    return task(async () => {
+    return this.#task(async () => {
       await this.#gzip?.end();
       await this.#handle.sync();
       const { size } = await this.#handle.stat();
@@ -173,14 +194,14 @@ class AtomicFile implements NewFile {
   }
 
   rename(): Task {
-    return task(async () => {
+    return this.#task(async () => {
       await this.#handle.close();
       await rename(this.#temporary, this.#path);
     });
   }
 
   discard(): Task {
-    return task(async () => {
+    return this.#task(async () => {
       await this.#handle.close().catch(() => undefined);
       await rm(this.#temporary, { force: true }).catch(() => undefined);
     });

@@ -85,8 +85,8 @@ export class PlannedFiles implements Files {
     this.#steps.push(() => this.#real.makeDir(dir));
   }
 
-  rewrite(file: string, offset: number, length: number): void {
-    this.#steps.push(() => this.#real.rewrite(file, offset, length));
+  rewrite(file: string, offset: number, content: Uint8Array | number): void {
+    this.#steps.push(() => this.#real.rewrite(file, offset, content));
   }
 
   sync(file: string): void {

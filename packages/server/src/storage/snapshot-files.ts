@@ -1,13 +1,14 @@
 // Reads and verifies snapshots without blocking the event loop. Older data is purged only after a snapshot verifies.
 
-import { createReadStream } from 'node:fs';
 import * as path from 'node:path';
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { SnapshotReader } from '@corral/core';
 import type { SnapshotSink, SnapshotSummary } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
 import { NodeFiles, errorCode } from './node-files.ts';
+import { readChunks } from './snapshot-disk.ts';
 
 /** Rejects with ProtocolError if the snapshot is corrupt. */
 export async function readSnapshotFile(file: string, sink: SnapshotSink): Promise<SnapshotSummary> {
@@ -24,11 +25,8 @@ export async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
     for (const block of new NodeFiles().readSnapshot(file)) yield await setImmediate(block);
     return;
   }
-  const stream = createReadStream(file, { highWaterMark: 64 * 1024 });
-  if (extension !== '.gz') {
-    for await (const chunk of stream as AsyncIterable<Uint8Array>) yield chunk;
-    return;
-  }
+  if (extension !== '.gz') return yield* readChunks(file);
+  const stream = Readable.from(readChunks(file), { objectMode: false });
   const unpacked = createGunzip();
   stream.on('error', (error) => unpacked.destroy(error));
   stream.pipe(unpacked);

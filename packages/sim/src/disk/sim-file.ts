@@ -78,10 +78,10 @@ export class SimFile {
     this.#wasCut = true;
   }
 
-  /** Simulates a power loss: each unsynced page ends up old, new or torn, and the file size old or new. */
+  /** Simulates a power loss: each unsynced page ends up old, new or torn, so any subset of the sectors survives. */
   power(random: Random): void {
     if (this.dirty.size > 0 || this.size !== this.durableSize) {
-      const size = random.chance(50) ? this.size : this.durableSize;
+      const size = this.#sizeAfterPower(random);
       const fates = new Map<number, number>();
       const kept = [...this.dirty].filter((sector) => {
         const page = Math.floor(sector / sectorsPerPage);
@@ -89,8 +89,7 @@ export class SimFile {
         if (fate === undefined) fates.set(page, (fate = random.below(3)));
         return fate === 0 ? false : fate === 1 ? true : random.chance(50);
       });
-      const markFrom = this.#hasHole(kept) ? Math.floor((this.size - unsealedBytes) / sectorBytes) : Infinity;
-      this.#writeBack(size, (sector) => kept.includes(sector) || sector >= markFrom);
+      this.#writeBack(size, (sector) => kept.includes(sector));
     }
     this.cached = copyOf(this.durable);
     this.size = this.durableSize;
@@ -99,16 +98,12 @@ export class SimFile {
     this.#wasCut = false;
   }
 
-  /**
-   * Detects a torn write that loses a sector but keeps a later one, with no readable durability mark (the log's
-   * trailer) before the gap. The simulation then keeps the write's own mark: without either, the hole looks like
-   * corruption, and the server deliberately reports it as such (durable-mark.test.ts).
-   */
-  #hasHole(kept: readonly number[]): boolean {
-    const first = Math.min(...this.dirty);
-    const isMarkGone = kept.includes(first) || first * sectorBytes >= this.durableSize;
-    const isMarkIllegible = sectorBytes - (this.#writtenFrom % sectorBytes) < legibleBytesMin;
-    return (isMarkGone || isMarkIllegible) && Math.max(...kept) - first >= kept.length;
+  /** The old size, the new one, or, for a file that grew, a sector boundary between them. */
+  #sizeAfterPower(random: Random): number {
+    const { size, durableSize } = this;
+    const [first, last] = [Math.ceil(durableSize / sectorBytes), Math.floor(size / sectorBytes)];
+    if (first <= last && random.chance(20)) return random.between(first, last) * sectorBytes;
+    return random.chance(50) ? size : durableSize;
   }
 
   /** Corrupts a sector, both on disk and in the cache. */
@@ -147,12 +142,12 @@ export class SimFile {
   }
 
   #touch(start: number, end: number): void {
-    this.#writtenFrom = Math.min(this.#writtenFrom, start);
+    if (end > headerBytes) this.#writtenFrom = Math.min(this.#writtenFrom, start);
     for (let sector = Math.floor(start / sectorBytes); sector * sectorBytes < end; sector++) this.dirty.add(sector);
   }
 }
 
 /** Size of a log's trailer. Each batch overwrites it, so a write this far before the end is still an append. */
 const unsealedBytes = 28;
-/** Bytes of a log's trailer (its durability mark) that must survive for a server to recognize it. */
-const legibleBytesMin = 4;
+/** Size of a log's header. An append may update it, which changes no record. */
+const headerBytes = 16;
