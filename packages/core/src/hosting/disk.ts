@@ -85,6 +85,11 @@ export class Disk {
     return this.#lane.oldest ?? Infinity;
   }
 
+  /** The number of I/O steps that a queue has completed; undefined while it is idle. */
+  progress(queue: 'log' | 'snapshot'): number | undefined {
+    return (queue === 'log' ? this.#lane : this.#background).progress;
+  }
+
   #do<T>(op: DiskOp | undefined, steps: Steps<T>, done: Done<T>): void {
     this.#lane.add(op, this.#unlessFailed(steps), done);
   }
@@ -143,7 +148,7 @@ export class Disk {
   }
 
   markNoVote(op: DiskOp, done: Done<StoredFile>): void {
-    this.#do(op, this.#writeMetadata(copyOf('currentEpoch'), encodeText(copyMarks.noVote)), done);
+    this.#do(op, this.inTurn(this.#writeMetadata(copyOf('currentEpoch'), encodeText(copyMarks.noVote))), done);
   }
 
   acceptHistory(op: DiskOp, done: Done): void {
@@ -291,7 +296,7 @@ export class Disk {
 
   /** Rewrites data files that were deleted externally. A failed check, as with EMFILE, is not a disk failure. */
   *#restoreDeleted(): Steps<readonly string[]> {
-    const logs = yield* this.#lane.inTurn(this.#restoreLog());
+    const logs = yield* wait<string[]>((done) => this.#lane.add(undefined, this.#restoreLog(), done));
     const lost = yield* this.inTurn(this.#findLost(logs.length > 0));
     if (lost.length > 0) yield* this.inTurn(this.#unlessFailed(this.#restoreMetadata(lost)));
     return [...lost.map((name) => `${this.dirs.snapDir}/${name}`), ...logs];

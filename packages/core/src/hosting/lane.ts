@@ -18,6 +18,13 @@ export class Lane {
   readonly #jobs: Job[] = [];
   #newest: DiskOp = 0;
   #isBusy = false;
+  #steps = 0;
+  readonly #stepped = (): void => void this.#steps++;
+
+  /** The number of completed I/O steps; undefined while idle. */
+  get progress(): number | undefined {
+    return this.isIdle ? undefined : this.#steps;
+  }
 
   get isIdle(): boolean {
     return this.#jobs.length === 0;
@@ -43,13 +50,21 @@ export class Lane {
       done(error, value);
       this.#next();
     };
-    this.#jobs.push({ op, begin: () => run(steps, ended) });
+    this.#jobs.push({ op, begin: () => run(steps, ended, this.#stepped) });
     this.#next();
   }
 
-  /** Runs `steps` as a job of this queue, and waits for the result. */
-  inTurn<T>(steps: Steps<T>): Steps<T> {
-    return wait<T>((ended) => this.add(undefined, steps, ended));
+  /** Holds this queue while `steps` run. The caller runs them, so they count as the progress of its queue. */
+  *inTurn<T>(steps: Steps<T>): Steps<T> {
+    const release = yield* wait<Done>((acquired) => {
+      const hold: Task = (done) => acquired(undefined, done);
+      this.add(undefined, wait(hold), () => undefined);
+    });
+    try {
+      return yield* steps;
+    } finally {
+      release(undefined);
+    }
   }
 
   /** Holds back this queue's later jobs until the queue `other` has finished its current ones. */

@@ -48,13 +48,12 @@ export class LogWriter {
       return undefined;
     }
     const path = `${this.#dir}/${logFileName(firstZxid)}`;
-    const file = yield* wait(this.#storage.createLog(path));
+    const header = openHeader(0);
+    // The header is durable first: records without one could not be told from a log that has lost its first sector.
+    const file = yield* wait(this.#storage.createLog(path, header));
     this.#file = file;
     this.#path = path;
     this.#position = 0;
-    const header = openHeader(0);
-    // The header is durable first: records without one could not be told from a log that has lost its first sector.
-    yield file.write(0, [header]);
     yield* this.#write(file, [header, records], header.length + records.length);
     yield this.#storage.syncDir(this.#dir);
     return path;

@@ -122,7 +122,7 @@ export class PlainStorage implements Storage {
     return this.#change('cache', () => this.#disk.list(dir));
   }
 
-  createLog(path: string): Task<LogFile> {
+  createLog(path: string, header: Uint8Array): Task<LogFile> {
     const disk = this.#disk;
     const file: LogFile = {
       write: (position, parts, header) =>
@@ -142,10 +142,11 @@ export class PlainStorage implements Storage {
           disk.truncate(path, size);
         }),
     };
-    return this.#change('cache', () => {
+    const create = this.#durably(path, () => {
       disk.create(path, 'exclusive');
-      return file;
+      disk.write(path, 0, header);
     });
+    return (done) => create((error) => done(error, file));
   }
 
   create(path: string): Task<NewFile> {

@@ -18,8 +18,12 @@ interface Answer {
   readonly value?: unknown;
 }
 
-/** Runs a generator of tasks. `done` gets its result or its uncaught error. */
-export function run<T>(steps: Steps<T>, done: (error: Error | undefined, value?: T) => void): void {
+/** Runs a generator of tasks. `done` gets its result or its uncaught error. `stepped` is called after each task. */
+export function run<T>(
+  steps: Steps<T>,
+  done: (error: Error | undefined, value?: T) => void,
+  stepped?: () => void,
+): void {
   const asked: { isBusy: boolean; answer: Answer | undefined } = { isBusy: false, answer: { error: undefined } };
   // A loop instead of recursion, because many tasks in a row may complete synchronously.
   const goOn = (): void => {
@@ -35,6 +39,7 @@ export function run<T>(steps: Steps<T>, done: (error: Error | undefined, value?:
       asked.answer = undefined;
       asked.isBusy = true;
       step.value((...answer) => {
+        stepped?.();
         asked.answer = { error: answer[0], value: answer[1] };
         if (!asked.isBusy) goOn();
       });

@@ -14,8 +14,8 @@ export interface Storage {
   readonly pause: Task;
   /** Names of the files in a directory, none when there is no such directory. */
   names(dir: string): Task<readonly string[]>;
-  /** Creates a log file. Fails with EEXIST when there is one of that name. */
-  createLog(path: string): Task<LogFile>;
+  /** Creates a log file with a durable header. Fails with EEXIST when there is one of that name. */
+  createLog(path: string, header: Uint8Array): Task<LogFile>;
   /** Creates a temporary file that `rename` will move to `path`. A path ending in `.gz` is compressed. */
   create(path: string): Task<NewFile>;
   remove(path: string): Task;

@@ -77,11 +77,13 @@ export class NodeLogFile implements LogFile {
   }
 
   /** Fails if the file exists. The new name is durable only after an fsync of the directory. */
-  static async create(path: string, options: LogFileOptions): Promise<NodeLogFile> {
+  static async create(path: string, header: Uint8Array, options: LogFileOptions): Promise<NodeLogFile> {
     const { O_CREAT, O_EXCL, O_RDWR, O_DIRECT } = fs.constants;
     const { forceSync, preallocBytes } = options;
     const fds = [await open(path, O_CREAT | O_EXCL | O_RDWR)];
     try {
+      await call((done) => fs.writeFile(fds[0], header, done));
+      await call((done) => fs.fsync(fds[0], done));
       const mayBeDirect = forceSync && preallocBytes > 0 && preallocBytes % blockBytes === 0;
       const stage = mayBeDirect ? await stageFor(path) : undefined;
       const flags = O_RDWR | (stage === undefined ? 0 : O_DIRECT);

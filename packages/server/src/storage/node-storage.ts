@@ -63,10 +63,10 @@ export class NodeStorage implements Storage {
     });
   }
 
-  createLog(path: string): Task<LogFile> {
+  createLog(path: string, firstHeader: Uint8Array): Task<LogFile> {
     return task(async () => {
       await this.#ensureDirectory(path);
-      const file = await NodeLogFile.create(path, this.#log);
+      const file = await NodeLogFile.create(path, firstHeader, this.#log);
       return {
         write: (position, parts, header) => this.#timed(file.write(position, parts, header)),
         isInPlace: (size) => file.isInPlace(size),
@@ -107,7 +107,7 @@ export class NodeStorage implements Storage {
 
   /** Recreates a deleted data directory (deleted-files.ts). Halting instead would lose the data that is only in memory. */
   async #ensureDirectory(path: string): Promise<void> {
-    if ((await statOf(dirname(path))) === undefined) this.files.makeDir(dirname(path));
+    if ((await statOf(dirname(path)))?.isDirectory() !== true) this.files.makeDir(dirname(path));
   }
 
   remove(path: string): Task {
