@@ -29,13 +29,15 @@ class Rig {
   asides: Aside[] = [];
   isServing = true;
   isSnapshotHung = false;
+  /** The duration of one disk operation. */
+  operationMs = 0;
   peakBytes = 0;
   snapshots = 0;
   zxid = 0;
   readonly #memory = new MemoryDisk();
   readonly #pending: (() => void)[] = [];
-  /** They fire only when no I/O is pending. */
-  readonly #timers = new Set<() => void>();
+  readonly #timers = new Map<() => void, number>();
+  #now = 0;
   readonly #storage = new PlainStorage(new PlainFiles(this.#memory), (change) => this.#pending.push(change));
   #isSnapshotDue = false;
 
@@ -55,7 +57,9 @@ class Rig {
     if (this.isSnapshotHung) budget.snapshotBegan();
     append(batches);
     while (this.#pending.length + this.#timers.size > 0) {
-      (this.#pending.shift() ?? [...this.#timers][0])();
+      this.#pending.shift()?.();
+      this.#now += this.operationMs;
+      for (const [task, due] of this.#timers) if (due <= this.#now || this.#pending.length === 0) task();
       this.peakBytes = Math.max(this.peakBytes, this.bytes);
     }
     return this;
@@ -93,9 +97,9 @@ class Rig {
     return new DiskBudget({
       disk,
       time: {
-        moment: () => ({ now: 0, wall: 0 }),
-        at: (_now, task) => {
-          this.#timers.add(task);
+        moment: () => ({ now: this.#now, wall: 0 }),
+        at: (due, task) => {
+          this.#timers.set(task, due);
           return () => this.#timers.delete(task);
         },
       },
@@ -141,6 +145,11 @@ it.each([2, 10, 20, 30, 40])('never fills a volume of which the tree takes %d pe
     percent > 20 ? 250 : 600,
   );
   expect(peakBytes).toBeLessThan(2 * limit);
+});
+
+it('waits longer for a slow snapshot rather than fill the volume', () => {
+  const { peakBytes } = rig({ volumeBytes: limit, treeBytes: 10_000, operationMs: 25 }).write(600);
+  expect(peakBytes).toBeLessThan(limit);
 });
 
 it('keeps appending while a snapshot hangs', () => {

@@ -31,8 +31,11 @@ export interface BudgetParts {
   readonly report: (event: BudgetEvent) => void;
 }
 
-/** Longest delay of one append. The member keeps making progress, however long a snapshot takes. */
-const delayMsMax = 500;
+/**
+ * Longest delay of one append. Usually the member keeps making progress, however long a snapshot takes. But a stall is
+ * better than a full volume, which halts it.
+ */
+const delayMsMax = { usual: 500, nearlyFull: 30_000 };
 /** A purge deletes whole files, so one log must not hold too much of the history. */
 const logFileBytesMax = 2 ** 30;
 const jitterShare = 0.2;
@@ -45,6 +48,8 @@ export class DiskBudget implements DiskMeter {
   /** Bytes appended since no check or snapshot was last in progress, and the number above which appends are delayed. */
   #lead = 0;
   #leadMax = Infinity;
+  /** Bytes that can still be appended without filling the volume. */
+  #spare = Infinity;
   #snapshotsBegun = 0;
   #snapshotsEnded = 0;
   #isSnapshotRequested = false;
@@ -67,6 +72,7 @@ export class DiskBudget implements DiskMeter {
   stop(): void {
     this.#isStopped = true;
     this.#parts.disk.meter = undefined;
+    this.#resume?.();
   }
 
   get isIdle(): boolean {
@@ -88,11 +94,13 @@ export class DiskBudget implements DiskMeter {
   beforeAppend(bytes: number): Task | undefined {
     if (this.isIdle) return undefined;
     this.#lead += bytes;
-    return this.#lead > this.#leadMax ? this.#delay : undefined;
+    if (bytes > this.#spare) return this.#delay(delayMsMax.nearlyFull);
+    return this.#lead > this.#leadMax ? this.#delay(delayMsMax.usual) : undefined;
   }
 
   appended(bytes: number): void {
     this.#grown += bytes;
+    this.#spare -= bytes;
     if (this.#grown >= this.#grownMax) this.#advance();
   }
 
@@ -109,15 +117,17 @@ export class DiskBudget implements DiskMeter {
     this.#advance();
   }
 
-  readonly #delay: Task = (done) => {
-    const { time } = this.#parts;
-    const cancel = time.at(time.moment().now + delayMsMax, () => this.#resume?.());
-    this.#resume = () => {
-      this.#resume = undefined;
-      cancel();
-      done(undefined);
+  #delay(ms: number): Task {
+    return (done) => {
+      const { time } = this.#parts;
+      const cancel = time.at(time.moment().now + ms, () => this.#resume?.());
+      this.#resume = () => {
+        this.#resume = undefined;
+        cancel();
+        done(undefined);
+      };
     };
-  };
+  }
 
   #advance(): void {
     if (this.#isChecking) return;
@@ -145,6 +155,7 @@ export class DiskBudget implements DiskMeter {
     const plan = policy && planDisk(usage, policy, parts.treeBytes(), parts.time.moment().wall);
     this.#grownMax = plan?.stepBytes ?? Infinity;
     this.#leadMax = plan?.leadBytes ?? Infinity;
+    this.#spare = (plan?.spareBytes ?? Infinity) - this.#grown;
     if (plan === undefined) return parts.report({ kind: 'checked', plan, removed: [] });
     // The survey may have missed a snapshot that was in progress.
     if (snapshotsEnded === this.#snapshotsBegun) this.#pace(plan, usage);

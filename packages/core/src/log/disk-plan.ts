@@ -69,6 +69,8 @@ export interface DiskPlan {
   readonly stepBytes: number;
   /** Log bytes that may be appended while a snapshot or a purge is in progress. */
   readonly leadBytes: number;
+  /** Log bytes that fit on the volume besides the next snapshot. */
+  readonly spareBytes: number;
 }
 
 /** Bytes in the snapshot directory and in the log directory. */
@@ -165,6 +167,7 @@ class Planner {
     const hasExpired =
       snapshots.length > keep && (snapshots[0].zxid < first || (logs.at(1)?.zxid ?? Infinity) <= first);
     const isShort = this.#isShortWith(this.#history);
+    const logSpace = this.#spaces.at(-1)!;
     return {
       bytes: stored + temporaryBytes,
       bytesMax,
@@ -180,6 +183,7 @@ class Planner {
       stepBytes,
       // A log with a volume of its own waits for the snapshot disk only to keep that volume from filling.
       leadBytes: logVolume === undefined ? intervalBytes / 2 : logVolume.freeBytes / (keep + 2),
+      spareBytes: logSpace.free - logSpace.snapshot * (1 + reserveShare) - logBytesMin,
     };
   }
 
