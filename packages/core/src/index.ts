@@ -25,7 +25,7 @@ export { epochMarks, readHistoryIdFile, restoreEpochs, writeEpochFile } from './
 export type { EpochNumbers } from './log/epoch-files.ts';
 export { restoreMember } from './log/restore-member.ts';
 export type { RestoredMember } from './log/restore-member.ts';
-export { isSetAside } from './log/set-aside.ts';
+export { isSetAside, setAside } from './log/set-aside.ts';
 export type { HistoryDirs } from './log/files.ts';
 export { rosterFile } from './log/roster-file.ts';
 export { isNewestLog, listedPaths, newestLogFile, newestLogFiles } from './log/newest-log.ts';

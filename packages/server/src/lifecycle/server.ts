@@ -362,6 +362,7 @@ function storageParts(
 ): Pick<HostParts, 'storage' | 'dirs' | 'compression'> {
   const { config } = settings;
   const storage = new NodeStorage({
+    dir: dataDirs(config).logDir,
     forceSync: config.forceSync,
     preallocBytes: config.preAllocSizeKb * 1024,
     warn: (message) => logger.warn({}, message),
