@@ -13,6 +13,7 @@ import { LiveSettings } from '../config/live.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
 import { lockDataDirs } from '../storage/data-lock.ts';
 import { applyHotSettings } from './hot-settings.ts';
+import { collectGarbage } from '../host/garbage.ts';
 import { EngineHost, moment } from '../host/host.ts';
 import type { HostParts } from '../host/host.ts';
 import { memberProbe } from '../metrics/member-metrics.ts';
@@ -198,6 +199,7 @@ export class CorralServer {
     this.#history.start();
     this.#labels.start();
     host.start();
+    void this.ended.then(collectGarbage(host));
     this.#autopurge.start();
     this.facts.startedServing();
     this.#stopWatching = this.#security.start(this.#logger);

@@ -22,6 +22,8 @@ export const gauges = {
   client_input_bytes: 'Bytes of requests that have not arrived completely. Not in Apache.',
   client_output_bytes: 'Bytes of replies and events that clients have not read. Not in Apache.',
   approximate_data_size: 'Bytes of paths and data in the tree.',
+  tree_memory_bytes: 'Memory that the tree occupies, including tree_unused_bytes. Not in Apache.',
+  tree_unused_bytes: 'Memory of deleted nodes and replaced values that awaits reuse or compaction. Not in Apache.',
   local_sessions: 'Sessions known to this server only.',
   open_file_descriptor_count: 'Open files and sockets of the process.',
   max_file_descriptor_count: 'Files and sockets the process may open.',
