@@ -24,3 +24,16 @@ test('recovery deletes orphaned ephemerals, but keeps nodes that cannot be ephem
   expect(left.map((path) => state.tree.find(path) >= 0)).toEqual([false, true, true, true, true]);
   expect(state.keptTtlNodes).toBe(4);
 });
+
+test.each([
+  [1, 50],
+  [100, 10],
+  [5000, 1],
+])('a replay of transactions of %i bytes keeps the last %i', (bytes, kept) => {
+  const state = RestoredState.fresh({ ...plainOptions, inFlightBytesMax: 1000 }, 50);
+  for (let zxid = 1; zxid <= 200; zxid++) {
+    const header = { clientId: 1n as SessionId, cxid: 0, zxid: zxid as Zxid, time: 0 };
+    state.txn(header, { kind: 'closeSession', paths: null }, undefined, new Uint8Array(bytes));
+  }
+  expect([state.entries.length, state.base, state.entries[0].zxid]).toEqual([kept, 200 - kept, 201 - kept]);
+});

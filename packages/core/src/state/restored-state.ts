@@ -31,13 +31,16 @@ export class RestoredState extends State implements RecoveryTarget {
   readonly entries: Entry[] = [];
   base: Zxid = zxidZero;
   readonly #entriesKept: number;
+  readonly #bytesKept: number;
+  #entryBytes = 0;
   /** First zxid whose digest is comparable. Before it, a fuzzy snapshot may be ahead of the replay. */
   comparableFrom = 0;
 
-  /** `entriesKept`: minimum number of recent transactions to keep in `entries`. */
+  /** `entriesKept`: number of recent transactions to keep in `entries`, up to as many bytes as may be in flight. */
   constructor(options: StateOptions, entriesKept = 0) {
     super(options);
     this.#entriesKept = entriesKept;
+    this.#bytesKept = options.inFlightBytesMax ?? Infinity;
   }
 
   /** The state of a new, empty server. */
@@ -81,12 +84,19 @@ export class RestoredState extends State implements RecoveryTarget {
     if (this.hasDiverged) this.digestMismatches++;
   }
 
-  /** Keeps up to twice `entriesKept`, so that the cost of trimming is amortized. */
+  /** Exceeds the limits for a while, so that the cost of trimming is amortized. The newest entry always stays. */
   #remember(entry: Entry): void {
-    this.entries.push(entry);
-    if (this.entries.length < 2 * this.#entriesKept) return;
-    this.base = this.entries[this.#entriesKept - 1].zxid;
-    this.entries.splice(0, this.#entriesKept);
+    const { entries } = this;
+    entries.push(entry);
+    this.#entryBytes += entry.payload.length;
+    if (entries.length < 2 * this.#entriesKept && this.#entryBytes < 1.125 * this.#bytesKept) return;
+    let dropped = 0;
+    while (entries.length - dropped > (this.#entryBytes > this.#bytesKept ? 1 : this.#entriesKept)) {
+      const { zxid, payload } = entries[dropped++];
+      this.base = zxid;
+      this.#entryBytes -= payload.length;
+    }
+    entries.splice(0, dropped);
   }
 
   /**

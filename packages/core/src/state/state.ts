@@ -20,7 +20,10 @@ import type { TreeObserver } from '../tree/data-tree.ts';
 import { QuotaKeeper } from '../tree/quota-keeper.ts';
 import { AccessKeeper } from '../access/keeper.ts';
 
-export type StateOptions = Pick<ReplicaOptions, 'tickMs' | 'extendedTypes' | 'emulate353' | 'seed' | 'crc32'>;
+export type StateOptions = Pick<
+  ReplicaOptions,
+  'tickMs' | 'extendedTypes' | 'emulate353' | 'seed' | 'crc32' | 'inFlightBytesMax'
+>;
 
 /** Notified of state changes while the server serves clients. */
 export interface StateObserver extends TreeObserver {

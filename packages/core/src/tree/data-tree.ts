@@ -38,6 +38,11 @@ export class DataTree extends ReadView {
   guard: ChangeGuard | undefined;
   readonly #loader = new NodeLoader(this.nodes);
 
+  /** The first index from `node` on that may be live. */
+  skipEmpty(node: number): number {
+    return this.nodes.skipEmpty(node);
+  }
+
   /** The nodes every tree starts with. */
   addSystemNodes(): void {
     this.#addSystemNode('', -1, openAcl);

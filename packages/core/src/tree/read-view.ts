@@ -58,11 +58,6 @@ export abstract class ReadView {
     return this.nodes.used;
   }
 
-  /** The first index from `node` on that may be live. */
-  skipEmpty(node: number): number {
-    return this.nodes.skipEmpty(node);
-  }
-
   isLive(node: number): boolean {
     return this.nodes.isLive(node);
   }
@@ -306,26 +301,30 @@ export abstract class ReadView {
     to.dataBytes = slab.chunk(ints[i + int.dataAddress]);
     to.dataStart = slab.offset(ints[i + int.dataAddress]);
     to.dataLength = ints[i + int.dataLength];
-    return this.copyStatTo(to, node);
+    return copyStat(this.nodes, node, to);
   }
 
   /** Like `copyTo` without path and data, so `to` may be kept: it refers to no chunk of the tree. */
   copyStatTo(to: SnapshotNode, node: number): SnapshotNode {
-    const ints = this.nodes.ints(node);
-    const longs = this.nodes.longs(node);
-    const i = this.nodes.row(node);
-    const l = i >> 1;
-    to.aclId = ints[i + int.aclId];
-    to.czxid = longs[l + long.czxid];
-    to.mzxid = longs[l + long.mzxid];
-    to.pzxid = longs[l + long.pzxid];
-    to.ctime = longs[l + long.ctime];
-    to.mtime = longs[l + long.mtime];
-    to.version = ints[i + int.version];
-    to.cversion = ints[i + int.cversion];
-    to.aversion = ints[i + int.aversion];
-    to.ownerHigh = ints[i + int.ownerHigh];
-    to.ownerLow = ints[i + int.ownerLow];
-    return to;
+    return copyStat(this.nodes, node, to);
   }
+}
+
+function copyStat(nodes: NodeStore, node: number, to: SnapshotNode): SnapshotNode {
+  const ints = nodes.ints(node);
+  const longs = nodes.longs(node);
+  const i = nodes.row(node);
+  const l = i >> 1;
+  to.aclId = ints[i + int.aclId];
+  to.czxid = longs[l + long.czxid];
+  to.mzxid = longs[l + long.mzxid];
+  to.pzxid = longs[l + long.pzxid];
+  to.ctime = longs[l + long.ctime];
+  to.mtime = longs[l + long.mtime];
+  to.version = ints[i + int.version];
+  to.cversion = ints[i + int.cversion];
+  to.aversion = ints[i + int.aversion];
+  to.ownerHigh = ints[i + int.ownerHigh];
+  to.ownerLow = ints[i + int.ownerLow];
+  return to;
 }
