@@ -33,8 +33,9 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'autopurge.purgeInterval':
     '自动清理旧快照和日志的间隔，不带单位时为小时；0 表示关闭。Apache 默认关闭，容易写满磁盘。',
   'history.retainHours': '清理时还会保留这段时间内的快照和日志，总大小不超过 history.maxSizeInMb。',
-  'history.maxSizeInMb': '历史超过此大小时，清理会将其缩短，但至少保留 autopurge.snapRetainCount 个快照。',
-  'autopurge.snapRetainCount': '清理时保留的快照数（连同所需的日志），至少 3 个。',
+  'history.maxSizeInMb':
+    '快照、日志、客户端标签和移到一旁的数据的大小上限。除非数据量过大，服务器会提前生成快照并清理以满足上限。',
+  'autopurge.snapRetainCount': '清理时保留的快照数（连同所需的日志），至少 3 个。未显式配置且卷即将写满时，可以更少。',
   preAllocSize: '日志文件每次预分配的大小。',
   snapCount: '两次快照之间的事务数；实际值会随机减少，最多减半。',
   snapSizeLimitInKb: '日志达到此大小时也生成快照；小于等于 0 表示关闭。',

@@ -280,7 +280,7 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
 /** Fills in settings derived from other settings, and defaults that differ with and without a configuration file. */
 function deriveValues(draft: Draft, collected: Collected, { cwd, memory }: Pick<LoadInput, 'cwd' | 'memory'>): void {
   const { values, sources } = draft;
-  const limits = memoryLimits(memory, values.juteMaxBuffer);
+  const limits = memoryLimits(values.juteMaxBuffer, memory);
   for (const name of memorySettings) if (sources[name] === 'default') values[name] = limits[name];
   deriveTimeouts(values);
   if (values.juteMaxBufferExtra === derived) values.juteMaxBufferExtra = Math.max(1024, values.juteMaxBuffer);

@@ -16,6 +16,8 @@ export interface MemoryLimits {
   readonly watchTotalBytesMax: number;
   /** Transactions that learners may still need. */
   readonly commitLogBytes: number;
+  /** Writes that are not yet committed. */
+  readonly inFlightBytesMax: number;
   /** The past tree that a history request rebuilds. */
   readonly replayBytesMax: number;
 }
@@ -24,29 +26,34 @@ const mebibyte = 1 << 20;
 /** The part of the heap limit that the young generation and an empty server take. */
 const reservedHeapBytes = 80 * mebibyte;
 
-export const availableMemory = (): AvailableMemory => ({
+const availableMemory = (): AvailableMemory => ({
   container: process.constrainedMemory() || Infinity,
   heap: getHeapStatistics().heap_size_limit,
 });
 
 /** `frameBytes` is jute.maxbuffer: the buffers must still hold the largest request and reply. */
-export function memoryLimits({ container, heap }: AvailableMemory = availableMemory(), frameBytes = 0): MemoryLimits {
+export function memoryLimits(
+  frameBytes: number,
+  { container, heap }: AvailableMemory = availableMemory(),
+): MemoryLimits {
   const upTo = (mebibytes: number, bytes: number): number =>
     Math.min(mebibytes, Math.max(1, Math.floor(bytes / mebibyte))) * mebibyte;
   // While its table grows, a watch can take twice the memory that is counted for it.
   const watchTotalBytesMax = upTo(512, Math.min(container / 8, (heap - reservedHeapBytes) / 3));
+  const queueBytes = upTo(32, Math.max(container / 32, 8 * mebibyte, 4 * frameBytes));
   return {
     clientInputBytesMax: upTo(64, Math.max(container / 32, 4 * frameBytes)),
     clientOutputBytesMax: upTo(256, Math.max(container / 8, 4 * frameBytes)),
     watchBytesMax: upTo(64, watchTotalBytesMax / 2),
     watchTotalBytesMax,
-    commitLogBytes: upTo(32, container / 32),
+    commitLogBytes: queueBytes,
+    inFlightBytesMax: queueBytes,
     replayBytesMax: upTo(256, container / 8),
   };
 }
 
 /** The limits where memory is plentiful. */
-export const fullLimits: MemoryLimits = memoryLimits({ container: Infinity, heap: Infinity });
+export const fullLimits: MemoryLimits = memoryLimits(0, { container: Infinity, heap: Infinity });
 
 /** The limits that are settings. */
 export const memorySettings = [

@@ -90,7 +90,8 @@ const storage = {
       'autopurge.snapRetainCount',
       integer({ min: 3, raisedToMin: true, unit: 'snapshots' }),
       3,
-      'Snapshots that a purge retains, with the logs they need; at least 3.',
+      'Snapshots that a purge retains, with the logs they need; at least 3. Unless it is set, fewer stay if the ' +
+        'volume would otherwise fill.',
       { image: 'ZOO_AUTOPURGE_SNAPRETAINCOUNT' },
     ),
   ),
@@ -108,7 +109,8 @@ const storage = {
       'history.maxSizeInMb',
       integer({ unit: 'MiB' }),
       undefined,
-      'Size above which a purge shortens the history, though not below autopurge.snapRetainCount snapshots.',
+      'Size limit of snapshots, logs, client labels and set-aside data. Snapshots and purges come early enough to ' +
+        'meet it, unless the tree is too large.',
       { fallbackText: '10240, or a tenth of the disk if that is less' },
     ),
   ),
@@ -216,7 +218,8 @@ const limits = {
       integer({ min: 0, unit: 'bytes' }),
       fullLimits.clientInputBytesMax,
       'Memory for partially received requests of all clients. Above it, the slowest sender of the address that ' +
-        'uses the most is disconnected. 0 is no limit. Not in Apache.',
+        'uses the most is disconnected. 0 is no limit. Not in Apache.' +
+        scalesWithMemory,
     ),
   ),
   clientOutputBytesMax: hot(
@@ -225,7 +228,8 @@ const limits = {
       integer({ min: 0, unit: 'bytes' }),
       fullLimits.clientOutputBytesMax,
       'Memory for unread replies and events of all clients. Above it, the client with the most is disconnected. ' +
-        '0 is no limit. Not in Apache.',
+        '0 is no limit. Not in Apache.' +
+        scalesWithMemory,
     ),
   ),
   watchBytesMax: hot(
@@ -234,7 +238,8 @@ const limits = {
       integer({ min: 0, unit: 'bytes' }),
       fullLimits.watchBytesMax,
       'Memory for the watches of one connection: 100 bytes and the path for each. Further ones are refused with ' +
-        'ThrottledOp. 0 is no limit. Not in Apache.',
+        'ThrottledOp. 0 is no limit. Not in Apache.' +
+        scalesWithMemory,
     ),
   ),
   watchTotalBytesMax: hot(
@@ -242,7 +247,7 @@ const limits = {
       'watchTotalBytesMax',
       integer({ min: 0, unit: 'bytes' }),
       fullLimits.watchTotalBytesMax,
-      'Memory for the watches of all connections, counted as for watchBytesMax.',
+      'Memory for the watches of all connections, counted as for watchBytesMax.' + scalesWithMemory,
     ),
   ),
   sessionlessCnxnTimeoutMs: property(
@@ -400,13 +405,13 @@ const operations = {
   logLevel: hot(
     start('logLevel', word(['trace', 'debug', 'info', 'warn', 'error', 'fatal']), 'info', 'Minimum log level.', {
       flag: '--log-level',
-      env: 'LOG_LEVEL' + scalesWithMemory,
-      image: 'ZOO_LOG_LEVEL' + scalesWithMemory,
+      env: 'LOG_LEVEL',
+      image: 'ZOO_LOG_LEVEL',
     }),
   ),
   logFormat: start('logFormat', word(['auto', 'json', 'pretty']), 'auto', 'auto is pretty on a terminal, else JSON.', {
-    flag: '--log-format' + scalesWithMemory,
-    env: 'LOG_FORMAT' + scalesWithMemory,
+    flag: '--log-format',
+    env: 'LOG_FORMAT',
   }),
 };
 

@@ -47,7 +47,7 @@ async function archiveOf({ host, facts, signal }: Call): Promise<Archive> {
     lastZxid,
     lastTime: Date.now(),
     ttlNodes: !extendedTypes ? 'off' : emulate353 ? '3.5.3' : 'on',
-    memoryMax: memoryLimits().replayBytesMax,
+    memoryMax: memoryLimits(facts.config.juteMaxBuffer).replayBytesMax,
     log: (after) => appliedLog(readerOf(tree, logDir), after, lastZxid),
   };
   return observed(archive, () => {

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { loadConfig } from './load.ts';
+import { memorySettings } from './memory-limits.ts';
+
+const mebibyte = 1 << 20;
+
+/** Input, output, watches of a connection and all watches, in MiB. */
+function limitsWith(container: number, heap: number, ...argv: string[]): number[] {
+  const memory = { container: container * mebibyte, heap: heap * mebibyte };
+  const { config } = loadConfig({ argv, env: {}, cwd: '/', readFile: () => undefined, memory });
+  return memorySettings.map((name) => config[name] / mebibyte);
+}
+
+test('without a constraint, the limits are the documented defaults', () => {
+  expect(limitsWith(Infinity, 2096)).toEqual([64, 256, 64, 512]);
+});
+
+test('a small container lowers all limits', () => {
+  expect(limitsWith(512, 304)).toEqual([16, 64, 32, 64]);
+});
+
+test('a small heap lowers the limits on watches, but never to 0, which means no limit', () => {
+  expect(limitsWith(Infinity, 176)).toEqual([64, 256, 16, 32]);
+  expect(limitsWith(Infinity, 64)).toEqual([64, 256, 1, 1]);
+});
+
+test('explicit limits stay', () => {
+  const given = ['-Dzookeeper.clientInputBytesMax=0', `-Dzookeeper.watchTotalBytesMax=${512 * mebibyte}`];
+  expect(limitsWith(512, 304, ...given)).toEqual([0, 64, 32, 512]);
+});
+
+test('the buffers of a small container still hold the largest request', () => {
+  expect(limitsWith(256, 304, `-Djute.maxbuffer=${10 * mebibyte}`).slice(0, 2)).toEqual([40, 40]);
+});
