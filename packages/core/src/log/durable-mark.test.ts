@@ -7,7 +7,7 @@ import { appendRecord, logFileHeader } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd } from './log-scanner.ts';
 
-/** A log as a server writes it, each batch overwriting the previous mark: before and after the last batch. */
+/** A log without an offset in its header, each batch overwriting the previous mark: before and after the last batch. */
 function written(batches: readonly (readonly number[])[]): {
   before: Uint8Array;
   after: Uint8Array;

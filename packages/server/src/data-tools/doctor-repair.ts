@@ -8,11 +8,11 @@ import {
   isNewestLog,
   logFilesIn,
   logHeaderBytes,
-  newestLogFile,
+  newestLogFiles,
   recover,
   snapshotsIn,
 } from '@corral/core';
-import type { RefusalFacts } from '@corral/core';
+import type { HistoryDirs, RefusalFacts } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import { lockDataDirs } from '../storage/data-lock.ts';
 import { diagnose, directoriesOf, emptyTarget, leftoversIn } from './doctor.ts';
@@ -86,8 +86,7 @@ export async function tidyUp(
 
 class RepairPlan {
   readonly #directories: DataDirectories;
-  readonly #snapDir: string;
-  readonly #logDir: string;
+  readonly #dirs: HistoryDirs;
   readonly #quarantine: string;
   readonly #files: PlannedFiles;
   /** Conjugates a verb: "moved", or "would move" in a dry run. */
@@ -99,9 +98,7 @@ class RepairPlan {
     this.#files = files;
     this.#conjugate = conjugate;
     this.#directories = directories;
-    const { snapDir, logDir } = directoriesOf(directories);
-    this.#snapDir = snapDir;
-    this.#logDir = logDir;
+    this.#dirs = directoriesOf(directories);
     this.#quarantine = `quarantine-${stamp}`;
   }
 
@@ -115,8 +112,7 @@ class RepairPlan {
 
   #refusal(): RefusalFacts | undefined {
     try {
-      const dirs = { snapDir: this.#snapDir, logDir: this.#logDir };
-      const { missingFile } = recover(this.#files, { ...dirs, readOnly: true }, emptyTarget);
+      const { missingFile } = recover(this.#files, { ...this.#dirs, readOnly: true }, emptyTarget);
       if (missingFile !== undefined) this.#acceptGap(missingFile);
       return undefined;
     } catch (error) {
@@ -132,13 +128,13 @@ class RepairPlan {
     if (name.startsWith('snapshot.')) return this.#dropSnapshots(facts);
     if (!this.#files.list(path.dirname(facts.file)).includes(name)) return this.#acceptMissing(facts);
     // A file outside logDir is not corrupt: the server was run with a different dataLogDir.
-    return path.dirname(facts.file) === this.#logDir && this.#truncateLog(facts);
+    return path.dirname(facts.file) === this.#dirs.logDir && this.#truncateLog(facts);
   }
 
   /** Quarantines corrupt snapshots, so that recovery accepts an older one. False if all or none are corrupt. */
   #dropSnapshots(facts: RefusalFacts): boolean {
-    const snapshots = snapshotsIn(this.#files.list(this.#snapDir)).map(({ name }) =>
-      inspectSnapshot(this.#files, path.join(this.#snapDir, name)),
+    const snapshots = snapshotsIn(this.#files.list(this.#dirs.snapDir)).map(({ name }) =>
+      inspectSnapshot(this.#files, path.join(this.#dirs.snapDir, name)),
     );
     const damaged = snapshots.filter((snapshot) => !snapshot.valid);
     if (damaged.length === snapshots.length || damaged.length === 0) return false;
@@ -149,13 +145,13 @@ class RepairPlan {
 
   /** Accepts the loss of the newest log by removing the marker file that refers to it. */
   #acceptMissing(facts: RefusalFacts): boolean {
-    this.#moveAside(path.join(this.#snapDir, newestLogFile));
+    this.#forgetNewestLog();
     this.#recordLoss(facts, 'all that was logged since');
     return true;
   }
 
   #acceptGap(file: string): void {
-    this.#moveAside(path.join(this.#snapDir, newestLogFile));
+    this.#forgetNewestLog();
     this.#losses.push(`the transactions that only ${file} held, if any`);
   }
 
@@ -169,8 +165,7 @@ class RepairPlan {
     if (offset <= logHeaderBytes) this.#moveAside(file);
     else this.#keepPrefix(file, offset);
     // In a copied directory, the newest-log marker still names the original's log, which recovery would require.
-    if (offset <= logHeaderBytes && isNewestLog(this.#files, directoriesOf(this.#directories), file))
-      this.#moveAside(path.join(this.#snapDir, newestLogFile));
+    if (offset <= logHeaderBytes && isNewestLog(this.#files, this.#dirs, file)) this.#forgetNewestLog();
     return true;
   }
 
@@ -184,7 +179,7 @@ class RepairPlan {
   }
 
   #logsAfter(file: string): string[] {
-    const logs = logFilesIn(this.#files.list(this.#logDir)).map(({ name }) => path.join(this.#logDir, name));
+    const logs = logFilesIn(this.#files.list(this.#dirs.logDir)).map(({ name }) => path.join(this.#dirs.logDir, name));
     return logs.slice(logs.indexOf(file) + 1);
   }
 
@@ -213,6 +208,10 @@ class RepairPlan {
   #recordLoss(facts: RefusalFacts, extent: string): void {
     const from = facts.lostFrom === undefined ? 'some transactions' : `transactions from ${formatZxid(facts.lostFrom)}`;
     this.#losses.push(`${from}, ${extent}`);
+  }
+
+  #forgetNewestLog(): void {
+    for (const file of newestLogFiles(this.#files, this.#dirs)) this.#moveAside(file);
   }
 
   #moveAside(file: string): void {

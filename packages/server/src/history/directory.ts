@@ -1,12 +1,12 @@
 // Reads a data directory of Corral or Apache as the source of a log replay. It changes no file and takes no lock.
 
-import { readFile, readdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { LogScanner, logFilesIn, logHeaderBytes, newestLogFile, snapshotsIn } from '@corral/core';
+import { basename, join } from 'node:path';
+import { LogScanner, listedPaths, logFilesIn, logHeaderBytes, snapshotsIn } from '@corral/core';
 import type { HistoryDirs, NamedFile } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
 import { DamagedLog, LogReader } from '../storage/log-reader.ts';
 import { NodeFiles, errorCode } from '../storage/node-files.ts';
+import { readdir, stat } from '../storage/snapshot-disk.ts';
 import { openSnapshot } from '../storage/snapshot-files.ts';
 import type { Archive, StoredSnapshot } from './archive.ts';
 
@@ -48,7 +48,7 @@ export async function* appliedLog(reader: LogReader, after: number, upTo: number
 export async function directoryArchive({ snapDir, logDir }: HistoryDirs, memoryMax: number): Promise<Archive> {
   const snapshots = await storedSnapshots(snapDir);
   // Corral lists its logs in a file, which shows if the newest ones are lost.
-  const listed = (await readFile(join(snapDir, newestLogFile), 'utf8').catch(unlessMissing)) ?? '';
+  const listed = listedPaths(new NodeFiles(), { snapDir, logDir }).map((path) => basename(path));
   const reader = new LogReader(logDir);
   const files = await reader.files();
   const endings = new Map<NamedFile, Ending>();
@@ -72,7 +72,7 @@ export async function directoryArchive({ snapDir, logDir }: HistoryDirs, memoryM
       if (damage !== undefined) throw new ProtocolError(damage);
     }
   }
-  const lastZxid = Math.max(logged, snapshots.at(-1)?.zxid ?? 0, logFilesIn(listed.split(/[\s/]/)).at(-1)?.zxid ?? 0);
+  const lastZxid = Math.max(logged, snapshots.at(-1)?.zxid ?? 0, logFilesIn(listed).at(-1)?.zxid ?? 0);
   return { snapshots, lastZxid, lastTime: Date.now(), ttlNodes: 'on', memoryMax, log };
 }
 

@@ -16,6 +16,11 @@ test('aligned writes leave the same file as plain ones, with zeros after its end
       for (const length of batches) {
         // The next batch overwrites the mark.
         const parts = [noise.subarray(0, length), noise.subarray(-28)];
+        if (position >= 16) {
+          const header = noise.subarray(length, length + 16);
+          file.set(stage.setHeader(header, position) ?? []);
+          expected.set(header);
+        }
         for (const [at, bytes] of stage.blocks(position, parts)) {
           expect([at, bytes.length, bytes.byteOffset].map((n) => n % blockBytes)).toEqual([0, 0, 0]);
           file.set(bytes, at);

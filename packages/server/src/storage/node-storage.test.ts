@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
@@ -6,9 +7,11 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { Disk, LogScanner, appendRecord, logHeaderBytes } from '@corral/core';
 import type { LogEnd } from '@corral/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { directoryArchive } from '../history/directory.ts';
 import { NodeFiles } from './node-files.ts';
 import { NodeStorage } from './node-storage.ts';
 import type { LogOptions } from './node-storage.ts';
+import { appendFile } from './snapshot-disk.ts';
 import { promised } from './task.ts';
 
 vi.mock(import('node:fs'), async (original) => ({ ...(await original()) }));
@@ -47,13 +50,13 @@ function records(first: number, last: number, bytes = 50): Uint8Array {
 const append = (disk: Disk, first: number, bytes: Uint8Array): Promise<void> =>
   promised((done) => disk.append(first, first as Zxid, bytes, done));
 
-function read(name: string): { zxids: number[]; end: LogEnd } {
+function read(name: string): { zxids: number[]; end: LogEnd; openFrom: number | undefined } {
   const files = new NodeFiles();
   const file = path.join(dir, name);
   const scanner = new LogScanner({ size: files.size(file), read: (at, length) => files.read(file, at, length) });
   const zxids: number[] = [];
   for (let record = scanner.next(); record !== undefined; record = scanner.next()) zxids.push(record.zxid);
-  return { zxids, end: scanner.ending };
+  return { zxids, end: scanner.ending, openFrom: scanner.openFrom };
 }
 
 test('durable records are readable while the log is open, followed by preallocated zeros', async () => {
@@ -165,6 +168,72 @@ test('without space to preallocate, the log still appends and warns once', async
   await close(disk);
   expect(warn).toHaveBeenCalledTimes(1);
   expect(read('log.1').zxids.length).toBe(19);
+});
+
+test.each([
+  ['linux', true, []],
+  ['darwin', true, ['fdatasync']],
+  ['win32', true, ['fdatasync']],
+  ['win32', false, []],
+] as const)('on %s with forceSync=%s, an append waits for its write and %j', async (platform, forceSync, syncs) => {
+  vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+  const open = vi.spyOn(fs, 'open');
+  const disk = diskWith({ forceSync, preallocBytes: 0 });
+  await append(disk, 1, records(1, 1));
+  expect(open.mock.calls.some(([, flags]) => (Number(flags) & fs.constants.O_DSYNC) !== 0)).toBe(platform === 'linux');
+  const order: string[] = [];
+  vi.spyOn(fs, 'fdatasync').mockImplementation((_fd: number, done: (error: null) => void) => {
+    const isWritten = read('log.1').zxids.includes(2);
+    setImmediate(() => {
+      order.push(isWritten ? 'fdatasync' : 'fdatasync before the write');
+      done(null);
+    });
+  });
+  await append(disk, 2, records(2, 2));
+  expect(order).toEqual(syncs);
+  await close(disk);
+});
+
+test.each([0, 1 << 26])(
+  'with preallocBytes=%i, the header follows the appends until the log is closed',
+  async (preallocBytes) => {
+    const disk = diskWith({ preallocBytes });
+    const batch = records(1, 100);
+    await append(disk, 1, batch);
+    await append(disk, 101, records(101, 200));
+    await vi.waitFor(() => expect(read('log.1').openFrom).toBe(logHeaderBytes + batch.length), { timeout: 60_000 });
+    await close(disk);
+    expect(read('log.1')).toMatchObject({ openFrom: undefined, zxids: { length: 200 }, end: { kind: 'clean' } });
+  },
+);
+
+test('appends and rolls continue while more calls hang on the snapshot disk than the pool has threads', async () => {
+  const [snapDir, pipe] = [path.join(dir, 'snapshots'), path.join(dir, 'pipe')];
+  // Opening a FIFO blocks until it has a reader.
+  execFileSync('mkfifo', [pipe]);
+  const hung = Array.from({ length: 8 }, () => appendFile(pipe, 'x'));
+  const storage = new NodeStorage({ dir, forceSync: true, preallocBytes: 0, warn: () => undefined });
+  const disk = new Disk(storage, { snapDir, logDir: dir });
+  for (const zxid of [1, 2, 3]) {
+    disk.roll();
+    await append(disk, zxid, records(zxid, zxid));
+  }
+  expect(fs.existsSync(snapDir)).toBe(false);
+  const reader = fs.openSync(pipe, 'r+');
+  await Promise.all([...hung, close(disk)]);
+  fs.closeSync(reader);
+  expect(fs.readFileSync(path.join(snapDir, 'newestLog'), 'utf8')).toContain('log.3');
+});
+
+test('a history ends where recovery would truncate a long torn batch', async () => {
+  const disk = diskWith({ preallocBytes: 0 });
+  await append(disk, 1, records(1, 2));
+  await append(disk, 3, records(3, 40, 20_000));
+  const torn = fs.readFileSync(path.join(dir, 'log.1')).fill(0, 4096, 8192).subarray(0, -4096);
+  await close(disk);
+  fs.writeFileSync(path.join(dir, 'log.1'), torn);
+  expect(read('log.1')).toMatchObject({ zxids: [1, 2], end: { kind: 'torn' } });
+  expect((await directoryArchive(disk.dirs, Infinity)).lastZxid).toBe(2);
 });
 
 test('an existing file is never overwritten', async () => {

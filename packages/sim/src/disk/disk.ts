@@ -61,6 +61,8 @@ interface NameChange {
 interface Armed {
   readonly primitive: Primitive | 'any';
   readonly ending: 'kill' | 'power';
+  /** Shorter writes do not count. */
+  readonly bytesMin?: number;
   left: number;
 }
 
@@ -113,6 +115,11 @@ export class SimDisk implements PlainDisk {
   /** Schedules a crash right after the k-th matching disk operation from now. */
   crashAfter(k: number, primitive: Primitive | 'any' = 'any', ending: 'kill' | 'power' = 'power'): void {
     this.#armed = { primitive, ending, left: k };
+  }
+
+  /** Schedules a power loss between the next write of at least `bytesMin` bytes and its fsync. */
+  crashInWrite(bytesMin: number): void {
+    this.#armed = { primitive: 'write', ending: 'power', bytesMin, left: 1 };
   }
 
   // Read operations.
@@ -176,7 +183,7 @@ export class SimDisk implements PlainDisk {
       this.#struck('full');
       throw new DiskError('ENOSPC', path);
     }
-    this.#done('write');
+    this.#done('write', bytes.length);
   }
 
   sync(path: string): void {
@@ -308,11 +315,12 @@ export class SimDisk implements PlainDisk {
 
   // Crash points and fault injection.
 
-  #done(primitive: Primitive): void {
+  #done(primitive: Primitive, bytes = 0): void {
     this.primitives++;
     if (this.primitives === this.crashAt) throw (this.crash = new CrashSignal(primitive, 'power'));
     const armed = this.#armed;
     if (armed === undefined || (armed.primitive !== 'any' && armed.primitive !== primitive)) return;
+    if (bytes < (armed.bytesMin ?? 0)) return;
     armed.left--;
     if (armed.left > 0) return;
     this.#armed = undefined;
