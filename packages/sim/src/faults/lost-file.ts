@@ -58,13 +58,7 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   }
   disk.syncDir(dataDir);
 
-  // A start must not erase the evidence of the loss, even if it is interrupted.
-  for (let left = random.below(3); left > 0; left--) {
-    if (random.chance(40)) disk.crashAfter(random.between(1, 20));
-    node.start();
-    node.power();
-    disk.heal();
-  }
+  restartRepeatedly(node, random);
   // If the server refuses to start, wipes its data as an operator would.
   if (!node.start()) node.wipe();
   const votes = node.process?.machine?.hasVote === true;
@@ -77,4 +71,14 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
     );
   if (votes) view.isDamaged = false;
   return `${node.name} restarts, and ${path} is ${loss}`;
+}
+
+/** A start must not erase the evidence of the loss, even if it is interrupted. */
+function restartRepeatedly(node: SimNode, random: Random): void {
+  for (let left = random.below(3); left > 0; left--) {
+    if (random.chance(40)) node.disk.crashAfter(random.between(1, 20));
+    node.start();
+    node.power();
+    node.disk.heal();
+  }
 }

@@ -307,16 +307,9 @@ export class Network {
     pipe.receiver!.received(lent, start, lent.length);
     lent.fill(0xdd);
     if (before > 0 && this.backlog(pipe) === 0 && !pipe.isEnding) {
-      const sender = this.#senderOf(pipe);
+      const sender = senderOf(pipe);
       if (sender !== undefined) this.#queue.after(0, () => sender.isOver || sender.receiver!.drained());
     }
-  }
-
-  /** The reverse pipe, whose receiver is this pipe's sender. */
-  #senderOf(pipe: Pipe): Pipe | undefined {
-    const { toAcceptor, toDialer } = pipe.connection!;
-    const other = pipe === toAcceptor ? toDialer : toAcceptor;
-    return other.isOver ? undefined : other;
   }
 
   /** Delivers the close to the pipe's receiver. */
@@ -337,4 +330,11 @@ export class Network {
       this.#pump(other);
     }
   }
+}
+
+/** The reverse pipe, whose receiver is this pipe's sender. */
+function senderOf(pipe: Pipe): Pipe | undefined {
+  const { toAcceptor, toDialer } = pipe.connection!;
+  const other = pipe === toAcceptor ? toDialer : toAcceptor;
+  return other.isOver ? undefined : other;
 }

@@ -92,7 +92,7 @@ class Shrinker {
       const value = this.#report.knobs[name];
       // Skip knobs that are at their default or must not change, and never raise `voters` to its default.
       if (value === plain || fixed.has(name) || (name === 'voters' && value < plain)) continue;
-      if (name in needsOf(this.#report.knobs.procedure)) continue;
+      if (Object.hasOwn(needsOf(this.#report.knobs.procedure), name)) continue;
       this.#isEnough({ ...this.#knobs, [name]: plain }, this.#only);
     }
   }
