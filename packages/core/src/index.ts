@@ -32,7 +32,7 @@ export { isNewestLog, listedPaths, newestLogFile, newestLogFiles } from './log/n
 export { decidePurge } from './log/purge.ts';
 export type { PurgeDecision, PurgeInput } from './log/purge.ts';
 export { asideBytes, planDisk, reaching } from './log/disk-plan.ts';
-export type { Aside, DiskPlan, DiskPolicy, DiskUsage, MeasuredFile, Volume } from './log/disk-plan.ts';
+export type { DiskPlan, DiskPolicy, DiskUsage, MeasuredAside, MeasuredFile, Volume } from './log/disk-plan.ts';
 // Startup, and the code that connects the core to a disk, a clock and a network.
 export { bootMember, bootStandalone, secureStart } from './hosting/boot.ts';
 export type { MemberBoot, Restored, StandaloneBoot } from './hosting/boot.ts';

@@ -102,7 +102,8 @@ it('deletes nothing from a full volume whose log is damaged', async () => {
 
 it('deletes older set-aside data for the limit, and the newest only for the volume', async () => {
   const scene = new SmallServer({ data: 64 });
-  const asides = ['differing-100000009', 'discarded-200000001', 'damaged-1'];
+  const newest = 'damaged-2026-01-02T03-04-05-678Z-2';
+  const asides = ['differing-100000009', 'discarded-200000001', newest];
   for (const [at, name] of asides.entries()) {
     const file = join(scene.snapDir, name, 'log.1');
     fs.mkdirSync(join(scene.snapDir, name), { recursive: true });
@@ -110,16 +111,17 @@ it('deletes older set-aside data for the limit, and the newest only for the volu
     fs.linkSync(file, join(scene.snapDir, name, 'log.2'));
     fs.utimesSync(file, at, at);
   }
-  fs.writeFileSync(join(scene.snapDir, 'damaged-0.tar'), 'an archive');
+  fs.mkdirSync(join(scene.snapDir, 'damaged-0.keep'));
+  fs.writeFileSync(join(scene.snapDir, 'damaged-0.keep/log.1'), 'renamed by an operator');
   await scene.start(noPurge);
   expect(scene.server!.server.facts.gauges().set_aside_bytes).toBe(51 * mib);
   const { out } = await scene.corral(['doctor', '--data-dir', scene.dataDir]);
   expect(out.match(/[\w-]+(?=: set-aside data)/g)).toEqual(asides);
   scene.server!.server.settings.change({ 'autopurge.purgeInterval': '1', 'history.retainHours': '24' });
   await scene.write(64);
-  expect(scene.names(/^d/)).toEqual(['damaged-0.tar', 'damaged-1']);
+  expect(scene.names(/^d/)).toEqual(['damaged-0.keep', newest]);
   await scene.stop();
   scene.leaveFree(0);
   await scene.start();
-  await eventually(() => expect(scene.names(/^d/)).toEqual(['damaged-0.tar']));
+  await eventually(() => expect(scene.names(/^d/)).toEqual(['damaged-0.keep']));
 });

@@ -2,7 +2,7 @@
 
 import type { Zxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
-import type { Aside, DiskPolicy, DiskUsage, MeasuredFile } from '../log/disk-plan.ts';
+import type { MeasuredAside, DiskPolicy, DiskUsage, MeasuredFile } from '../log/disk-plan.ts';
 import { logFilesIn, snapshotsIn } from '../log/file-names.ts';
 import { Disk } from './disk.ts';
 import { DiskBudget } from './disk-budget.ts';
@@ -26,7 +26,7 @@ class Rig {
   policy: DiskPolicy | undefined = usual;
   treeBytes = 2000;
   volumeBytes = Infinity;
-  asides: Aside[] = [];
+  asides: MeasuredAside[] = [];
   isServing = true;
   isSnapshotHung = false;
   /** The duration of one disk operation. */

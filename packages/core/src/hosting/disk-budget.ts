@@ -2,7 +2,7 @@
 // and slows the log down while that work lags behind. It follows the files, so a restart resets nothing.
 
 import { planDisk } from '../log/disk-plan.ts';
-import type { Aside, DiskPlan, DiskPolicy, DiskUsage } from '../log/disk-plan.ts';
+import type { MeasuredAside, DiskPlan, DiskPolicy, DiskUsage } from '../log/disk-plan.ts';
 import type { Disk, DiskMeter } from './disk.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
@@ -11,7 +11,7 @@ import type { Time } from './storage.ts';
 export type BudgetEvent =
   /** `plan` is undefined while purging is disabled. */
   | { readonly kind: 'checked'; readonly plan: DiskPlan | undefined; readonly removed: readonly string[] }
-  | ({ readonly kind: 'asideDeleted' } & Aside)
+  | ({ readonly kind: 'asideDeleted' } & MeasuredAside)
   | { readonly kind: 'failed'; readonly error: Error };
 
 export interface BudgetParts {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { planDisk } from './disk-plan.ts';
-import type { Aside, DiskPlan, DiskPolicy, DiskUsage, MeasuredFile, Volume } from './disk-plan.ts';
+import type { MeasuredAside, DiskPlan, DiskPolicy, DiskUsage, MeasuredFile, Volume } from './disk-plan.ts';
 
 /** Each file was written at the time of its zxid. */
 const filesAt = (bytes: number, ...zxids: number[]): MeasuredFile[] =>
   zxids.map((zxid) => ({ zxid, bytes, modified: zxid }));
 const free = (freeBytes: number): Volume => ({ bytes: Infinity, freeBytes });
-const aside = (name: string, snapBytes: number, logBytes = 0): Aside => ({ name, snapBytes, logBytes });
+const aside = (name: string, snapBytes: number, logBytes = 0): MeasuredAside => ({ name, snapBytes, logBytes });
 
 const usage: DiskUsage = {
   snapshots: filesAt(10, 0, 100, 200, 300),
@@ -69,7 +69,7 @@ describe('the next snapshot', () => {
 
 describe('set-aside data', () => {
   const [old, newest, standalone] = ['damaged-1', 'discarded-200000001', 'discarded-2f-2'];
-  const deleted = (freeBytes: number, ...asides: Aside[]): string | undefined =>
+  const deleted = (freeBytes: number, ...asides: MeasuredAside[]): string | undefined =>
     plan({ asides, snapshots: filesAt(10, 300), logs: [], snapVolume: free(freeBytes) }).aside?.name;
 
   it('stays while the budget is met, or while history can go instead', () => {

@@ -8,7 +8,7 @@ export interface MeasuredFile {
 }
 
 /** The directories of one name, such as `damaged-…`, below the snapshot directory and the log directory. */
-export interface Aside {
+export interface MeasuredAside {
   readonly name: string;
   readonly snapBytes: number;
   readonly logBytes: number;
@@ -25,7 +25,7 @@ export interface DiskUsage {
   readonly snapshots: readonly MeasuredFile[];
   readonly logs: readonly MeasuredFile[];
   readonly labels: readonly MeasuredFile[];
-  readonly asides: readonly Aside[];
+  readonly asides: readonly MeasuredAside[];
   /** The part of the next snapshot that is already written. */
   readonly temporaryBytes: number;
   readonly snapVolume: Volume;
@@ -60,7 +60,7 @@ export interface DiskPlan {
   /** The purge cannot wait for its interval. */
   readonly mustPurge: boolean;
   /** The set-aside data to delete next. Undefined while a purge can still free space. */
-  readonly aside: Aside | undefined;
+  readonly aside: MeasuredAside | undefined;
   /** Log bytes between two snapshots, and since the newest one. */
   readonly intervalBytes: number;
   readonly tailBytes: number;
@@ -74,7 +74,7 @@ export interface DiskPlan {
 }
 
 /** Bytes in the snapshot directory and in the log directory. */
-type Sizes = Omit<Aside, 'name'>;
+type Sizes = Omit<MeasuredAside, 'name'>;
 
 /** A volume, seen from the history. */
 interface Space {
@@ -93,11 +93,12 @@ const reserveShare = 0.2;
 const asideShare = 0.5;
 
 /** Its zxid has epoch 0, so a standalone server wrote it, and it was certainly committed. */
-const isStandalone = ({ name }: Aside): boolean => /^discarded-[\da-f]{1,8}(-\d+)?$/.test(name);
+const isStandalone = ({ name }: MeasuredAside): boolean => /^discarded-[\da-f]{1,8}(-\d+)?$/.test(name);
 
 const total = ({ snapBytes, logBytes }: Sizes): number => snapBytes + logBytes;
 const sumOf = (files: readonly MeasuredFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
-export const asideBytes = (asides: readonly Aside[]): number => asides.reduce((sum, one) => sum + total(one), 0);
+export const asideBytes = (asides: readonly MeasuredAside[]): number =>
+  asides.reduce((sum, one) => sum + total(one), 0);
 
 /** The last file that begins before `zxid`, and all later ones. */
 export function reaching<T extends { readonly zxid: number }>(files: readonly T[], zxid = Infinity): T[] {
@@ -225,7 +226,7 @@ class Planner {
   }
 
   /** Set-aside data may be the only copy of committed writes, so it goes only where snapshots and purges cannot help. */
-  #asideToDelete(stored: number, bytesMax: number): Aside | undefined {
+  #asideToDelete(stored: number, bytesMax: number): MeasuredAside | undefined {
     const { asides } = this.#usage;
     const { keepMin, logBytesMin } = this.#policy;
     const oldest = asides.slice(0, -1).find((one) => !isStandalone(one));

@@ -89,7 +89,7 @@ export async function spaceFindings(dirs: HistoryDirs): Promise<Finding[]> {
   const asides = usage.asides.map((aside): Finding => ({
     level: 'note',
     file: path.join(aside.snapBytes === 0 && aside.logBytes > 0 ? dirs.logDir : dirs.snapDir, aside.name),
-    text: `set-aside data, which takes ${mib(asideBytes([aside]))}: copy it if you need it, as the server may delete it for space`,
+    text: `set-aside data, which takes ${mib(asideBytes([aside]))}: the server may delete it for space, unless you add .keep to its name`,
   }));
   const low = volumeStates(dirs, usage)
     .filter(({ isLow }) => isLow)

@@ -1,7 +1,7 @@
 // Runs the core's disk budget on a server: supplies its timers and measurements, and reports in the log and the metrics.
 
 import { DiskBudget, asideBytes, planDisk, snapshotBytesOf } from '@corral/core';
-import type { Aside, BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
+import type { MeasuredAside, BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
 import type { LiveSettings } from '../config/live.ts';
 import type { Logger } from '../logging/logger.ts';
 import { measureDisk, measureVolumes, removeAside, volumeStates } from './disk-usage.ts';
@@ -29,7 +29,7 @@ type DiskGauges = Record<
   number
 >;
 
-export const reportAsideDeleted = (logger: Logger, aside: Aside): void =>
+export const reportAsideDeleted = (logger: Logger, aside: MeasuredAside): void =>
   logger.warn(
     { directory: aside.name, bytes: asideBytes([aside]) },
     'set-aside data was deleted: it does not fit into history.maxSizeInMb or the free disk space',

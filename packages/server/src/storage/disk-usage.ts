@@ -1,15 +1,16 @@
-// Measures the data files and their volumes. It makes one call at a time, so that a hung disk cannot take the threads
-// that the log needs.
+// Measures the data files and their volumes.
 
 import type { Stats } from 'node:fs';
-import { lstat, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { logFilesIn, snapshotsIn } from '@corral/core';
-import type { Aside, DiskUsage, HistoryDirs, MeasuredFile, Volume } from '@corral/core';
+import type { MeasuredAside, DiskUsage, HistoryDirs, MeasuredFile, Volume } from '@corral/core';
 import { labelFilesIn } from './label-files.ts';
 import { errorCode, temporaryPrefix } from './node-files.ts';
+import { onSnapshotDisk, readdir, rm, stat, statfs } from './snapshot-disk.ts';
 
-const asideName = /^(damaged|differing|discarded)-/;
+/** Only the names that a server generates, so that renaming a directory protects it. */
+const asideName = /^(damaged-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z|(differing|discarded)-[\da-f]{1,14})(-\d{1,3})?$/;
 /** Free space below both of these is low. */
 const low = { share: 0.2, bytes: 20 * 2 ** 30 };
 
@@ -21,8 +22,8 @@ function unlessGone(error: unknown): undefined {
 }
 
 const namesIn = async (dir: string): Promise<string[]> => (await readdir(dir).catch(unlessGone)) ?? [];
-const isDirectory = async (path: string): Promise<boolean> =>
-  (await lstat(path).catch(unlessGone))?.isDirectory() === true;
+const entryAt = (path: string): Promise<Stats | undefined> => onSnapshotDisk(() => lstat(path)).catch(unlessGone);
+const isDirectory = async (path: string): Promise<boolean> => (await entryAt(path))?.isDirectory() === true;
 
 /** Apache's preallocated logs are sparse, so count the blocks. */
 const bytesOf = ({ size, blocks }: Stats): number => Math.min(size, blocks * 512 || Infinity);
@@ -71,7 +72,11 @@ export async function measureDisk(dirs: HistoryDirs): Promise<DiskUsage> {
 }
 
 /** A hard link counts once: for the history (`counted`), or else for the newest directory that has it. */
-async function measureAsides(dirs: HistoryDirs, names: ReadonlySet<string>, counted: Set<string>): Promise<Aside[]> {
+async function measureAsides(
+  dirs: HistoryDirs,
+  names: ReadonlySet<string>,
+  counted: Set<string>,
+): Promise<MeasuredAside[]> {
   const found: { name: string; snap: Stats[]; log: Stats[]; modified: number }[] = [];
   for (const name of [...names].filter((one) => asideName.test(one))) {
     const snap = await filesIn(join(dirs.snapDir, name));
@@ -96,15 +101,18 @@ async function measureAsides(dirs: HistoryDirs, names: ReadonlySet<string>, coun
 async function filesIn(dir: string): Promise<Stats[]> {
   const files: Stats[] = [];
   for (const name of (await isDirectory(dir)) ? await namesIn(dir) : []) {
-    const found = await lstat(join(dir, name)).catch(unlessGone);
+    const found = await entryAt(join(dir, name));
     if (found?.isFile() === true) files.push(found);
   }
   return files;
 }
 
 export async function removeAside({ snapDir, logDir }: HistoryDirs, name: string): Promise<void> {
-  for (const dir of [join(logDir, name), join(snapDir, name)])
-    if (await isDirectory(dir)) await rm(dir, { recursive: true });
+  for (const dir of [join(logDir, name), join(snapDir, name)]) {
+    if (!(await isDirectory(dir))) continue;
+    // A recursive removal of all files at once would occupy every I/O thread.
+    for (const file of [...(await namesIn(dir)), '.']) await rm(join(dir, file), { recursive: true });
+  }
 }
 
 export interface VolumeState extends Volume {

@@ -1,12 +1,12 @@
 // The files `clients.<zxid>` in the snapshot directory, each with the client labels (name, address, identities) of one
 // block of zxids. Apache ZooKeeper ignores them. They are not synced to disk, because no write may wait for its label.
 
-import { appendFile, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatLabels, labelBlockOf, parseLabels } from './label-format.ts';
 import type { LabelRecord } from './label-format.ts';
 import { LabelIndex } from './label-index.ts';
 import type { ClientLabels } from './label-index.ts';
+import { appendFile, readFile, readdir, rm } from './snapshot-disk.ts';
 
 /** Limit on the client label records that wait for a slow disk. Further ones are dropped. */
 const pendingMax = 100_000;

@@ -1,6 +1,6 @@
 // Lists the data files of a running server with the purge plan, and verifies single files.
 
-import { open, readdir, stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ProblemError } from '@corral/api';
 import type { RouteOutput } from '@corral/api';
@@ -18,6 +18,7 @@ import { dataDirs } from '../../../storage/restore.ts';
 import { errorCode } from '../../../storage/node-files.ts';
 import { measureDisk } from '../../../storage/disk-usage.ts';
 import { diskPolicy, reachOf } from '../../../storage/retention.ts';
+import { readdir, stat } from '../../../storage/snapshot-disk.ts';
 import { checkSnapshot } from '../../../storage/snapshot-files.ts';
 import type { Call } from '../context/call.ts';
 import { DamagedLog, LogReader, recordsOf } from '../../../storage/log-reader.ts';
