@@ -87,8 +87,13 @@ export interface PeerLink {
   resume(): void;
 }
 
+/** log: appends, epoch files and all else that runs in order with them. snapshot: background snapshots. */
+export type DiskQueue = 'log' | 'snapshot';
+
 export interface Host {
   readonly probe?: Probe;
+  /** The number of I/O steps that a queue has completed; undefined while it is idle. */
+  diskProgress?(queue: DiskQueue): number | undefined;
   /** Appends `count` framed records to the log and answers with the input `appended` once they are durable. */
   append(op: DiskOp, firstZxid: Zxid, bytes: Uint8Array, count: number): void;
   /** The next append starts a new log file. */
@@ -149,7 +154,7 @@ export type Note =
   | { readonly kind: 'multiReadTooLarge'; readonly address: string; readonly reason: string }
   | EnsembleNote;
 
-/** A log line about the ensemble. */
+/** A log line about the ensemble or this server's progress. */
 export interface EnsembleNote {
   readonly kind: 'ensemble';
   readonly level: 'debug' | 'info' | 'warn' | 'error';

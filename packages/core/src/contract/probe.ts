@@ -71,6 +71,7 @@ export type Closer = 'client' | 'election' | 'server';
 /** Why a client was disconnected. Throttles and failed authentication are reported as log events instead. */
 export type ClientRefusal =
   | 'noLeader'
+  | 'stalled'
   | 'restoring'
   | 'leaderServes'
   | 'readOnly'

@@ -1,7 +1,7 @@
 // Base class of the standalone server and the ensemble member. A host feeds it with `step` and reads it with `inspect`.
 
 import { reentered } from '../contract/effects.ts';
-import type { Host, Input, Moment, SnapshotSource } from '../contract/effects.ts';
+import type { DiskQueue, Host, Input, Moment, SnapshotSource } from '../contract/effects.ts';
 import type { ReplicaOptions, Tuning } from '../contract/options.ts';
 import type { Context } from '../pipeline/context/context.ts';
 import type { Pipeline } from '../pipeline/pipeline.ts';
@@ -10,6 +10,7 @@ import type { RestoredState } from '../state/restored-state.ts';
 import { Snapshots, randomFrom, snapshotOf } from '../state/snapshots.ts';
 import type { CacheSource } from '../threads/thread-hub.ts';
 import type { ZabNode } from '../zab/zab-node.ts';
+import { DiskWatch } from './disk-watch.ts';
 
 /** The state of an engine. Read it between two inputs, and never change it. */
 export type EngineView = Pick<
@@ -30,11 +31,16 @@ export type EngineView = Pick<
   | 'stats'
 >;
 
+const defaultSyncLimitTicks = 5;
+
 export abstract class Engine {
   /** The request pipeline of the current role. */
   abstract readonly pipeline: Pipeline;
   /** This server's Zab state machine; undefined on a standalone server. */
   abstract readonly zab: ZabNode | undefined;
+  /** Bytes of log records that are not durable yet. */
+  abstract readonly pendingLogBytes: number;
+  readonly disks: Readonly<Record<DiskQueue, DiskWatch>>;
   protected readonly options: ReplicaOptions;
   protected readonly random: () => number;
   protected readonly snapshots: Snapshots;
@@ -48,7 +54,15 @@ export abstract class Engine {
   #isStepping = false;
 
   /** `replayed`: transactions that came from the log at start; they count towards the next snapshot. */
-  constructor(options: ReplicaOptions, host: Host, state: RestoredState, replayed: number) {
+  constructor(
+    options: ReplicaOptions,
+    host: Host,
+    state: RestoredState,
+    replayed: number,
+    syncLimitMs: number = options.syncLimitMs ?? defaultSyncLimitTicks * options.tickMs,
+  ) {
+    const watch = (queue: DiskQueue): DiskWatch => new DiskWatch(queue, host, options.tickMs, syncLimitMs);
+    this.disks = { log: watch('log'), snapshot: watch('snapshot') };
     this.options = options;
     this.#host = host;
     this.state = state;
@@ -130,6 +144,9 @@ export abstract class Engine {
   }
 
   protected tick(): void {
+    this.disks.log.tick(this.now);
+    this.disks.snapshot.tick(this.now);
+    this.pipeline.suspend(this.stall !== undefined);
     this.pipeline.expire();
     for (const path of this.reaper?.due(this.now, this.wall) ?? []) this.pipeline.proposals?.reap(path);
   }
@@ -166,7 +183,17 @@ export abstract class Engine {
   abstract readonly isHandingOver: boolean;
 
   get isServing(): boolean {
-    return this.zab?.isServing ?? true;
+    return (this.zab?.isServing ?? true) && this.stall === undefined;
+  }
+
+  /** Why this server makes no progress. While it is defined, clients are refused in every role. */
+  get stall(): string | undefined {
+    const role = this.zab?.role;
+    return this.diskStall ?? (role?.kind === 'leading' ? undefined : role?.lag.stall);
+  }
+
+  get diskStall(): string | undefined {
+    return this.disks.log.stall ?? this.disks.snapshot.stall;
   }
 
   /** True while access rules are enforced. An Apache member would ignore them. */

@@ -22,12 +22,12 @@ import { reportSessionTxn } from '../pipeline/writes/apply.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import type { Ordering as PipelineOrdering } from '../pipeline/context/ordering.ts';
 import { StepDown } from './step-down.ts';
-import { checkTxn, configOf } from './received-txn.ts';
+import { checkTxn, configOf, timeOf } from './received-txn.ts';
 import { Reaper } from '../state/reaper.ts';
 import { RecordedDigests } from '../state/recorded-digests.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import { PendingHandover } from './pending-handover.ts';
-import { snapshotOf } from '../state/snapshots.ts';
+import { snapshotBytesOf, snapshotOf } from '../state/snapshots.ts';
 import { ZabNode, ownRoles } from '../zab/zab-node.ts';
 import type {
   Application,
@@ -62,6 +62,7 @@ export class Member extends Engine implements Application {
   readonly zab: ZabNode;
   readonly check = checkTxn;
   readonly configOf = configOf;
+  readonly timeOf = timeOf;
   readonly acceptsKeeperWrites = this.options.keeperExtensions === true;
   readonly #host: EnsembleHost;
   readonly #ensemble: EnsembleOptions;
@@ -78,7 +79,7 @@ export class Member extends Engine implements Application {
     roles = ownRoles,
   ) {
     const { state, replayed } = recovered;
-    super(options, host, state, replayed);
+    super(options, host, state, replayed, ensemble.syncLimitMs);
     this.#ensemble = ensemble;
     this.#host = host;
     this.#digests = new RecordedDigests(options.digestEnabled, state.comparableFrom);
@@ -95,6 +96,10 @@ export class Member extends Engine implements Application {
     });
     // Even the first snapshot needs /zookeeper/config, because an Apache server that loads it serves the node as is.
     this.configured();
+  }
+
+  get pendingLogBytes(): number {
+    return this.zab.disk.batches.pendingBytes;
   }
 
   get isIdle(): boolean {
@@ -123,11 +128,12 @@ export class Member extends Engine implements Application {
     const { reason, next, restMs, handOver } = this.#stepDown.plan;
     this.#stepDown = undefined;
     const { owners } = this.pipeline;
-    const successor = handOver?.successor(next, restMs < Infinity ? 'stays' : 'stops');
+    const stays = restMs < Infinity && this.diskStall === undefined;
+    const successor = handOver?.successor(next, stays ? 'stays' : 'stops');
     if (successor === undefined || handOver?.finish(successor, owners) !== true) return this.zab.resign(reason, restMs);
-    // A server that is shutting down keeps no client connections.
-    if (restMs < Infinity) this.handedOver({ successor, owners }, this.zab.local.epochs.current as Epoch);
-    this.zab.resign(reason, restMs, successor);
+    // A server that is stalled or shutting down keeps no client connections.
+    if (stays) this.handedOver({ successor, owners }, this.zab.local.epochs.current as Epoch);
+    this.zab.resign(reason, restMs, stays ? successor : undefined);
   }
 
   handedOver(over: HandOver, epoch: Epoch): void {
@@ -157,6 +163,10 @@ export class Member extends Engine implements Application {
     this.zab.disk.batches.tick();
     super.tick();
     this.zab.tick();
+    this.pipeline.suspend(this.stall !== undefined);
+    // A learner that is still synchronizing holds nobody up, and a large snapshot may take long to fsync.
+    const { diskStall, zab } = this;
+    if (diskStall !== undefined && (zab.isServing || zab.state === 'leading')) this.beginHandOver(diskStall, 'another');
   }
 
   protected override setClock(moment: Moment): void {
@@ -286,6 +296,7 @@ export class Member extends Engine implements Application {
     this.pipeline = new Pipeline(this.options, this.#host, this.state, among, { pipeline: before, kept, owners });
     this.setClock({ now: this.now, wall: this.wall });
     this.#host.probe?.sessions?.roleChanged(ordering.kind === 'leading' || ordering.kind === 'learning', this.now);
+    this.pipeline.suspend(this.stall !== undefined);
     const { connections } = this.pipeline;
     if (ordering.kind !== 'closed') connections.resume();
     else if (continues) connections.hold();
@@ -303,6 +314,10 @@ export class Member extends Engine implements Application {
   request(learner: number, request: ForwardedRequest, identities: Identities): void {
     if (this.#stepDown?.isAwaitingLearners(this.now) === false) return; // too late for the handover; the client retries
     this.pipeline.proposals?.request(learner, request, identities?.filter(isIdentity) ?? null);
+  }
+
+  get treeBytes(): number {
+    return snapshotBytesOf(this.state);
   }
 
   get sessionCount(): number {
@@ -342,7 +357,8 @@ export class Member extends Engine implements Application {
   }
 }
 
-const historyOf = ({ base, entries }: RestoredState): RestoredHistory => ({ base, entries });
+/** Takes the entries out of the state, which would otherwise keep them in memory for its whole life. */
+const historyOf = ({ base, entries }: RestoredState): RestoredHistory => ({ base, entries: entries.splice(0) });
 
 const isIdentity = (id: { scheme: string | null; id: string | null }): id is { scheme: string; id: string } =>
   id.scheme !== null && id.id !== null;

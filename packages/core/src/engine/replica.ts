@@ -10,6 +10,8 @@ import { Pipeline } from '../pipeline/pipeline.ts';
 import { Reaper } from '../state/reaper.ts';
 import type { RestoredState } from '../state/restored-state.ts';
 import { LogBatches } from '../zab/log-batches.ts';
+import { batchBytesMax } from '../zab/queue-limits.ts';
+import { inFlightBytesMax } from '../pipeline/writes/write-queue.ts';
 
 export class Replica extends Engine {
   readonly pipeline: Pipeline;
@@ -28,6 +30,7 @@ export class Replica extends Engine {
       () => ++this.#ops,
       (zxid) => this.#committed(zxid),
       () => state.tree.lastZxid,
+      batchBytesMax(inFlightBytesMax(options)),
     );
     this.pipeline = new Pipeline(options, host, state, {
       kind: 'leading',
@@ -42,6 +45,10 @@ export class Replica extends Engine {
       },
     });
     this.reaper = new Reaper(state.tree, options);
+  }
+
+  get pendingLogBytes(): number {
+    return this.#broadcast.pendingBytes;
   }
 
   get isIdle(): boolean {

@@ -4,6 +4,7 @@
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import type {
   DiskOp,
+  DiskQueue,
   EnsembleHost,
   EpochFile,
   InputBody,
@@ -102,6 +103,10 @@ export class Shell implements EnsembleHost {
       this.probe.appended?.(this.#time.moment().now - began, firstZxid, count);
       this.#parts.feed({ kind: 'appended', op });
     });
+  }
+
+  diskProgress(queue: DiskQueue): number | undefined {
+    return this.disk.progress(queue);
   }
 
   rollLog(): void {

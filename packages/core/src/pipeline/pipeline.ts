@@ -157,8 +157,12 @@ export class Pipeline implements Next {
     return (this.proposals?.bytes ?? 0) + this.learner.bytes;
   }
 
+  get byteLoad(): number {
+    return this.bytesInFlight / inFlightBytesMax(this.ctx.options);
+  }
+
   get isFull(): boolean {
-    return this.bytesInFlight >= inFlightBytesMax || this.outstandingCount >= this.ctx.options.outstandingMax;
+    return this.byteLoad >= 1 || this.outstandingCount >= this.ctx.options.outstandingMax;
   }
 
   get isThrottled(): boolean {
@@ -177,9 +181,18 @@ export class Pipeline implements Next {
 
   // Periodic and deferred work.
 
+  /** Refuses clients while the server makes no progress. They cannot ping meanwhile, so their timeouts restart. */
+  suspend(isStalled: boolean): void {
+    if (isStalled === this.connections.isSuspended) return;
+    this.connections.suspend(isStalled);
+    if (isStalled) return;
+    for (const table of [this.ctx.sessions, this.ctx.locals])
+      for (const session of table.values()) table.touch(session);
+  }
+
   /** Called at every tick: expires sessions, and connections without a handshake. */
   expire(): void {
-    this.sessions.expire();
+    if (!this.connections.isSuspended) this.sessions.expire();
     this.connections.expire();
     this.ctx.throttle.sweep(this.ctx.now);
     if (this.ctx.tree.memory.tick()) this.ctx.work.ask();

@@ -50,7 +50,7 @@ export class Replacement {
 
 export class History {
   readonly #limits: HistoryLimits;
-  #entries: Entry[] = [];
+  #entries: (Entry | undefined)[] = [];
   #first = 0;
   #bytes = 0;
   /** The zxid before the oldest entry. Always `base <= last`. */
@@ -67,6 +67,11 @@ export class History {
 
   get length(): number {
     return this.#entries.length - this.#first;
+  }
+
+  /** Size of all entries. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Entry number `index`, counted from the oldest that is kept. */
@@ -114,7 +119,7 @@ export class History {
     let high = this.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#entries[this.#first + middle].zxid <= zxid) low = middle + 1;
+      if (this.#entries[this.#first + middle]!.zxid <= zxid) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -164,7 +169,7 @@ export class History {
       if (oldest.zxid > needed || oldest.zxid > this.committed) break;
       this.base = oldest.zxid;
       this.#bytes -= oldest.payload.length;
-      this.#first++;
+      this.#entries[this.#first++] = undefined; // or its segment would stay in memory until the next compaction
       invariant(this.#bytes >= 0, 'the byte count of the in-memory history is never negative');
     }
     if (this.#first < compactAt || this.#first * 2 < this.#entries.length) return;

@@ -12,8 +12,8 @@ type Sender = { readonly isServing: boolean } & (
   | { readonly leader: number; sendLabels(data: Uint8Array): void }
 );
 
-/** Client labels (who wrote) are not sent to a learner with more unsent bytes than this, lest it be dropped as slow. */
-const backlogBytesMax = 16 << 20;
+/** Client labels (who wrote) are not sent to a member with more unsent bytes than this, lest it be dropped as slow. */
+export const labelBacklogMax = 16 << 20;
 
 export function sendLabels(
   role: Sender | undefined,
@@ -23,7 +23,7 @@ export function sendLabels(
   if (role?.isServing !== true) return;
   if ('learners' in role) {
     for (const { software, state, sid, link, out } of role.learners.values())
-      if (software === 'corral' && state === 'serving' && link.backlog < backlogBytesMax && to(sid))
+      if (software === 'corral' && state === 'serving' && link.backlog < labelBacklogMax && to(sid))
         writePacket(out, packetTypes.labels, zxidNone, data);
   } else if (roster.runsCorral(role.leader) && to(role.leader)) role.sendLabels(data);
 }

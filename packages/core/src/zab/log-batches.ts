@@ -15,19 +15,27 @@ export interface LogHost {
   requestTurn(): void;
 }
 
+interface Batch {
+  readonly first: Zxid;
+  readonly last: Zxid;
+  readonly count: number;
+  readonly bytes: Uint8Array;
+}
+
 export class LogBatches {
   readonly #host: LogHost;
   readonly #accepted: (zxid: Zxid) => void;
   readonly #nextOp: () => DiskOp;
   readonly #unneeded: () => Zxid;
   readonly #segments: LogSegments;
+  readonly #batchBytesMax: number;
+  /** Batches that are closed but not durable, oldest first. While `#isAppending`, the first is in flight. */
+  readonly #closed: Batch[] = [];
+  #closedBytes = 0;
   #batchFirst = zxidZero;
   #batchLast = zxidZero;
-  /** Number of records in the open batch, and in the append in flight. */
+  /** Number of records in the open batch. */
   #gathered = 0;
-  #appending = 0;
-  /** Last zxid of the append in flight. */
-  #appendingLast = zxidZero;
   #op: DiskOp = 0;
   #isAppending = false;
   #turnRequested = false;
@@ -40,7 +48,14 @@ export class LogBatches {
    * `accepted` is called when the log is durable up to a zxid. `unneeded` returns the zxid up to which the records'
    * buffers may be reused.
    */
-  constructor(host: LogHost, nextOp: () => DiskOp, accepted: (zxid: Zxid) => void, unneeded: () => Zxid) {
+  constructor(
+    host: LogHost,
+    nextOp: () => DiskOp,
+    accepted: (zxid: Zxid) => void,
+    unneeded: () => Zxid,
+    batchBytesMax = Infinity,
+  ) {
+    this.#batchBytesMax = batchBytesMax;
     this.#unneeded = unneeded;
     this.#segments = new LogSegments(host.probe?.recycled);
     this.#host = host;
@@ -50,6 +65,7 @@ export class LogBatches {
 
   /** Returns the open batch, to which the caller must append the record of `zxid` at once. Zxids must increase. */
   log(zxid: Zxid): JuteWriter {
+    if (this.#segments.out.length > this.#batchBytesMax) this.#close();
     if (this.#gathered++ === 0) this.#batchFirst = zxid;
     else invariant(zxid > this.#batchLast, 'zxids in a log batch increase', { zxid, last: this.#batchLast });
     this.#batchLast = zxid;
@@ -67,7 +83,7 @@ export class LogBatches {
   /** Submits the open batch at the end of an event loop turn, unless an append is in flight. */
   turn(): void {
     this.#turnRequested = false;
-    if (!this.#isAppending && this.#gathered > 0) this.#append();
+    if (!this.#isAppending && !this.idle) this.#append();
   }
 
   /** Completes the append in flight. Ignores any other operation. */
@@ -76,18 +92,24 @@ export class LogBatches {
     this.#isAppending = false;
     invariant(op > this.durable, 'appends complete in order');
     this.durable = op;
-    this.#segments.release(this.#unneeded());
-    const accepted = this.#appendingLast;
+    const { last: accepted, count, bytes } = this.#closed.shift()!;
+    this.#closedBytes -= bytes.length;
+    this.#segments.release(this.#unneeded(), this.#closed.length);
     // Append the next batch now if it has at least half as many records as the one just written. Otherwise wait: the
     // replies about to be sent will bring more requests, and one larger append costs less than two.
-    if (this.#gathered * 2 >= this.#appending && this.#gathered > 0) this.#append();
+    if (this.#closed.length > 0 || this.#gathered * 2 >= count) this.#append();
     this.#accepted(accepted);
     if (!this.#isAppending && this.#gathered > 0) this.#requestTurn();
   }
 
   /** True when nothing waits for the disk. */
   get idle(): boolean {
-    return !this.#isAppending && this.#gathered === 0;
+    return this.#closed.length === 0 && this.#gathered === 0;
+  }
+
+  /** Bytes of records that are not durable yet. */
+  get pendingBytes(): number {
+    return this.#closedBytes + this.#segments.out.length;
   }
 
   tick(): void {
@@ -96,15 +118,20 @@ export class LogBatches {
     this.#segments.shrink();
   }
 
+  #close(): void {
+    const bytes = this.#segments.seal();
+    this.#closed.push({ first: this.#batchFirst, last: this.#batchLast, count: this.#gathered, bytes });
+    this.#closedBytes += bytes.length;
+    this.#gathered = 0;
+  }
+
   #append(): void {
-    invariant(!this.#isAppending && this.#gathered > 0, 'one batch is written at a time, and never an empty one');
+    invariant(!this.#isAppending && !this.idle, 'one batch is written at a time, and never an empty one');
+    if (this.#closed.length === 0) this.#close();
+    const { first, bytes, count } = this.#closed[0];
     this.#isAppending = true;
     this.#op = this.#nextOp();
-    this.#appendingLast = this.#batchLast;
-    this.#appending = this.#gathered;
-    this.#gathered = 0;
-    const bytes = this.#segments.seal();
     this.bytesAppended += bytes.length;
-    this.#host.append(this.#op, this.#batchFirst, bytes, this.#appending);
+    this.#host.append(this.#op, first, bytes, count);
   }
 }

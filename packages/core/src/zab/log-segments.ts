@@ -53,10 +53,10 @@ export class LogSegments {
     return out.bytes.length < 2 * out.length ? out.detach(Math.min(2 * out.length, freeBytesMax / 4)) : out.take();
   }
 
-  /** Frees full segments whose records are all at or below `unneeded`. Every closed batch must be durable. */
-  release(unneeded: Zxid): void {
+  /** Frees full segments whose records are all at or below `unneeded`. The last `unwritten` closed batches stay. */
+  release(unneeded: Zxid, unwritten = 0): void {
     const retired = this.#retired;
-    while (retired.length > 0 && retired[0].highest <= unneeded && retired[0].batch < this.#batch) {
+    while (retired.length > 0 && retired[0].highest <= unneeded && retired[0].batch < this.#batch - unwritten) {
       const { memory } = retired.shift()!;
       invariant(memory !== this.#current.memory, 'the buffer of the log batch being filled must not be released');
       this.#released?.(memory);

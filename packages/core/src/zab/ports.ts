@@ -41,7 +41,7 @@ export class Ports {
         return;
       }
       case 'peerDrained':
-        return role?.drained(connection);
+        return role?.drained?.(connection);
       case 'peerClosed':
         this.#ports.delete(connection);
         this.#callers.closed(connection);

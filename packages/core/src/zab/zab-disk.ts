@@ -10,6 +10,7 @@ import type { Divergence } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
 import type { MemberState } from './member-state.ts';
 import { LogBatches } from './log-batches.ts';
+import { batchBytesMax } from './queue-limits.ts';
 import type { Application, IncomingSnapshot } from './zab.ts';
 
 const keys = { acceptedEpoch: 'accepted', currentEpoch: 'current', historyId: 'historyId' } as const;
@@ -54,6 +55,7 @@ export class ZabDisk {
         if (this.batches.idle) this.#ops.logged();
       },
       () => this.#local.history.base,
+      batchBytesMax(parts.local.options.commitLogBytes),
     );
   }
 

@@ -237,6 +237,7 @@ export class ZabNode implements RoleOwner {
   /** Starts the next election or role, once the disk is idle and the backoff has passed. */
   #continueWhenIdle(): void {
     if (this.#state !== 'leaving' || !this.disk.isIdle || this.local.now < this.#backoff.until) return;
+    if (this.#app.diskStall !== undefined) return;
     this.#lookingSince = this.local.now;
     if (!this.local.quorums.isVoter(this.#designated ?? -1)) this.#designated = undefined;
     if (this.#designated === undefined) this.#look();
@@ -301,7 +302,7 @@ export class ZabNode implements RoleOwner {
   turn(): void {
     this.#turnRequested = false;
     this.disk.batches.turn();
-    this.#role?.turn();
+    this.#role?.turn?.();
   }
 
   requestTurn(): void {

@@ -68,6 +68,9 @@ export interface RestoredHistory {
   readonly entries: readonly Entry[];
 }
 
+/** No client has this session id. A learner revalidates it to measure its lag (learning/lag.ts). */
+export const probeSession = 0n as SessionId;
+
 /** Requests from a learner's state machine to the leader. */
 export interface LeaderAccess {
   /** True if the leader has announced that it accepts ClickHouse Keeper's writes. */
@@ -99,6 +102,8 @@ export interface Ordering {
 
 /** The part of the pipeline that handles session traffic between leader and learners. */
 export interface Clients {
+  /** Size of the writes that are proposed or forwarded, and not yet committed. */
+  readonly bytesInFlight: number;
   /** Handlers for session revalidations and syncs from learners; undefined unless this server leads. */
   readonly proposals:
     | {
@@ -148,6 +153,7 @@ export interface Application {
   serveReadOnly(): void;
   /** Holds new requests, finishes those in flight, and then starts a new epoch. */
   beginHandOver(reason: string): void;
+  readonly isHandingOver: boolean;
   /** On a learner: stops forwarding requests, for a handover. */
   hold(): void;
   /** Records the announced successor of the leader of `epoch`. */
@@ -162,6 +168,10 @@ export interface Application {
   /** Handles a client request that a learner has forwarded. */
   request(learner: number, request: ForwardedRequest, identities: Identities): void;
   readonly sessionCount: number;
+  /** The approximate size of a snapshot. */
+  readonly treeBytes: number;
+  /** Defined while the disk is stalled. The server then joins no election. */
+  readonly diskStall: string | undefined;
   readonly hasAccessRules: boolean;
   readonly pipeline: Clients;
 
@@ -172,6 +182,8 @@ export interface Application {
   check(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined;
   /** The configuration in a reconfiguration's transaction; undefined for any other. */
   configOf(entry: Entry): EnsembleConfig | undefined;
+  /** The leader's wall-clock time when it proposed the transaction. */
+  timeOf(entry: Entry): number;
 
   /** The state in memory as a stream for a learner, or as a file. */
   snapshot(form: 'stream' | 'file'): SnapshotSource;
@@ -212,12 +224,12 @@ export interface Role {
   start(): void;
   opened(connection: number, link: PeerLink, dial: number | undefined): void;
   received(connection: number, bytes: Uint8Array, start: number, end: number): void;
-  drained(connection: number): void;
+  drained?(connection: number): void;
   closed(connection: number): void;
   dialFailed(dial: number, reason: string): void;
   /** Called when this server's log is durable up to `zxid`. */
   accepted(zxid: Zxid): void;
-  turn(): void;
+  turn?(): void;
   tick(): void;
   /** Time of this role's next timeout, when `tick` must be called. */
   readonly deadline: number;

@@ -5,6 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import type { ConnectionOptions } from 'node:tls';
 import { systemNames, tlsRefusalIn } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
+import { whyNotServing } from './not-serving.ts';
 
 /** An endpoint, with TLS options if it uses TLS. */
 export interface Port extends HostPort {
@@ -136,7 +137,7 @@ export function readSrvr(text: string): ServerFacts {
     if (text.includes('not in the whitelist')) {
       return { kind: 'not serving', reason: 'srvr is not in its 4lw.commands.whitelist; try --admin-port' };
     }
-    if (text.includes('not currently serving requests')) return { kind: 'not serving', reason: notServing };
+    if (text.includes('not currently serving requests')) return { kind: 'not serving', reason: whyNotServing(text) };
     return { kind: 'not serving', reason: 'not a ZooKeeper server: invalid response to srvr' };
   }
   const [min = 0, avg = 0, max = 0] = (field('Latency min/avg/max') ?? '').split('/').map((ms) => Number(ms) || 0);
@@ -150,8 +151,6 @@ export function readSrvr(text: string): ServerFacts {
     version: shortVersion(field('Zookeeper version') ?? ''),
   };
 }
-
-export const notServing = 'it runs, but serves no clients: it looks for a leader or is loading';
 
 /** Removes the commit hash and build date from a server's version string. */
 export const shortVersion = (version: string): string => version.split(',', 1)[0].replace(/-[0-9a-f]{40}$/, '');

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
+import { readSrvr } from '../admin-client/four-letter.ts';
 import { fakeStatus } from '../status/testing/fake-status.ts';
 import { answerFourLetterWord, argumentBytesOf, matchFourLetterWord } from './words.ts';
 import type { FourLetterWord } from './words.ts';
@@ -112,6 +113,15 @@ describe('the words of ZooKeeper', () => {
 });
 
 describe('a server that does not serve', () => {
+  it.each([
+    ['disk', ''],
+    ['lag', 'imok'],
+  ] as const)('names a stall of kind %s, and answers ruok with %j', (stall, ruok) => {
+    const stalled = fakeStatus([], { serving: () => ({ serving: false, reason: 'no progress', stall }) });
+    expect(readSrvr(ask('srvr', stalled))).toEqual({ kind: 'not serving', reason: 'no progress' });
+    expect([ask('ruok', stalled), ask('isro', stalled)]).toEqual([ruok, 'null']);
+  });
+
   const facts = fakeStatus([], { serving: () => ({ serving: false, reason: 'loading' }) });
   it('says so, but answers ruok, envi, gtmk and isro', () => {
     expect(ask('mntr', facts)).toBe('This ZooKeeper instance is not currently serving requests\n');

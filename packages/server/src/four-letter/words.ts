@@ -8,6 +8,7 @@ import { formatSessionId } from '@corral/protocol';
 import type { ServerStatus } from '../status/server-status.ts';
 import * as text from './format.ts';
 import { isLocalCaller } from '../util/addresses.ts';
+import { notServingText } from '../admin-client/not-serving.ts';
 import { vote } from '../status/vote-status.ts';
 
 export interface Call {
@@ -44,7 +45,8 @@ const words = {
   mntr: everyone(text.mntr),
   /** A Corral extension that lists client names. Adding them to `cons` would break its parsers. */
   name: local(clientNames),
-  ruok: always(everyone(() => ['imok'])),
+  /** ZooKeeper's manual specifies no response in an error state. A lag is none: the quorum may need this server. */
+  ruok: always(everyone((facts) => (facts.serving().stall === 'disk' ? [] : ['imok']))),
   srst: local((facts) => {
     facts.resetServerStats();
     facts.metrics.reset();
@@ -85,8 +87,6 @@ export function matchFourLetterWord(bytes: Uint8Array, start: number): FourLette
 /** Bytes to wait for after the word before it is answered. */
 export const argumentBytesOf = (word: FourLetterWord): number => (word === 'stmk' ? 8 : 0);
 
-const notServing = 'This ZooKeeper instance is not currently serving requests\n';
-
 /** Yields the response in chunks, so that the caller can apply backpressure. It may be empty. */
 export function* answerFourLetterWord(word: FourLetterWord, facts: ServerStatus, call: Call): Generator<string> {
   const row: Word = words[word];
@@ -97,7 +97,7 @@ export function* answerFourLetterWord(word: FourLetterWord, facts: ServerStatus,
     return;
   }
   if (!row.always && !facts.serving().serving) {
-    yield notServing;
+    yield `${notServingText(facts.serving())}\n`;
     return;
   }
   yield* inPieces(row.render(facts, call, isLocal || whitelist !== undefined));

@@ -12,6 +12,8 @@ import { memoryLimits } from '../config/memory-limits.ts';
 
 /** Apache gives a standalone server the number 1 in its session ids. */
 const standaloneSessionServerId = 1;
+/** A standalone server accepts syncLimit=0, and is often run with a tiny tickTime in tests. */
+const standaloneStallMsMin = 2000;
 const outputBytesMax = 1 << 20;
 /** Time to wait for a better vote after reaching a quorum (ZooKeeper's finalizeWait). */
 const finalizeMs = 200;
@@ -56,6 +58,7 @@ export function replicaOptions(
     ...tuningOf(config),
     serverId: isMember ? config.serverId : standaloneSessionServerId,
     tickMs: config.tickTimeMs,
+    syncLimitMs: Math.max(standaloneStallMsMin, config.syncLimitTicks * config.tickTimeMs),
     frameBytesMax: Math.min(config.juteMaxBuffer, limits.frameBytesCeiling),
     fieldBytesMax: Math.min(config.juteMaxBuffer + config.juteMaxBufferExtra, limits.leaderFieldBytesMax),
     extendedTypes: config.extendedTypesEnabled,

@@ -16,7 +16,7 @@ function capture(format: 'json' | 'pretty', level: LogLevel = 'info') {
   });
   let clock = 1000;
   const logger = new Logger({ level, format, destination, now: () => clock++ });
-  return { logger, text: () => text };
+  return { logger, destination, text: () => text };
 }
 
 const hostile = 'a\nforged line\u001b[2J\u2028b';
@@ -54,4 +54,15 @@ it('clients cannot forge lines or move the cursor, in either form', async () => 
     expect(text()).not.toMatch(/^forged line/m);
     expect(text()).toContain('forged line');
   }
+});
+
+it('drops lines while nobody reads them, and reports how many', async () => {
+  const { logger, text, destination } = capture('json');
+  await logger.open();
+  destination.cork();
+  for (let i = 0; i < 20; i++) logger.info({}, 'x'.repeat(1 << 20));
+  expect(destination.writableLength).toBeLessThan(17 << 20);
+  destination.uncork();
+  logger.info({}, 'later');
+  expect(text().slice(-300)).toMatch(/"lines":4,"msg":"log lines were dropped.*\n.*later/);
 });

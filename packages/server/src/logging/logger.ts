@@ -25,6 +25,9 @@ const levels: readonly LogLevel[] = ['trace', 'debug', 'info', 'warn', 'error', 
 /** Limit on lines buffered before `open`. Further lines are dropped. */
 const bufferedLinesMax = 1000;
 
+/** Lines are dropped while the destination holds more unwritten bytes than this. */
+const unreadBytesMax = 16 << 20;
+
 interface LogLine {
   readonly time: number;
   readonly level: LogLevel;
@@ -39,6 +42,7 @@ export class Logger {
   #pino: PinoLogger | undefined;
   /** Timestamp of the line being written; in the past for a buffered line. */
   #lineTime = 0;
+  #dropped = 0;
 
   constructor(options: LogOptions) {
     this.#options = options;
@@ -117,7 +121,11 @@ export class Logger {
   }
 
   #emit(line: LogLine): void {
+    if (this.#options.destination.writableLength > unreadBytesMax) return void this.#dropped++;
     this.#lineTime = line.time;
+    if (this.#dropped > 0)
+      this.#pino?.warn({ lines: this.#dropped }, `log lines were dropped: over ${unreadBytesMax} bytes were unread`);
+    this.#dropped = 0;
     // pino-pretty does not escape control characters that clients send, unlike the JSON format.
     if (this.#options.format === 'json') this.#pino?.[line.level](line.fields, line.message);
     else this.#pino?.[line.level](printable(line.fields), escapeControls(line.message));

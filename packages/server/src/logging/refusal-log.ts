@@ -7,6 +7,7 @@ import type { Logger } from './logger.ts';
 /** Log level and text for each reason to refuse a client. Reasons that occur in a healthy ensemble log as info. */
 const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn', reason: string]>> = {
   noLeader: ['info', 'this server is not part of a quorum'],
+  stalled: ['info', 'this server has a stalled disk, or is too far behind the leader'],
   restoring: ['info', 'this server is restoring a snapshot'],
   leaderServes: ['info', 'this server is the leader, and leaderServes=no'],
   readOnly: ['info', 'this server is in read-only mode, which the client does not accept'],

@@ -33,6 +33,10 @@ export const gauges = {
   min_client_response_size: 'Bytes of the smallest reply.',
   outstanding_tls_handshake: 'TLS handshakes in progress.',
   auth_failed_count: 'Authentications that failed.',
+  stalled: '1 while clients are refused because the disk is stalled, or the server lags too far behind its leader.',
+  disk_stall_ms: 'Time for which a write to the transaction log or an epoch file has made no progress.',
+  snapshot_stall_ms: 'Time for which a snapshot write has made no progress.',
+  log_pending_bytes: 'Bytes of transactions that wait for the local disk.',
   txns_too_long_count:
     'Writes refused because their transaction would exceed jute.maxbuffer plus jute.maxbuffer.extrasize.',
   non_mtls_remote_conn_count: 'Connections from other machines without a client certificate.',

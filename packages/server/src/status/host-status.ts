@@ -14,6 +14,7 @@ import type {
   TreeDigest,
   EnsembleStatus,
   ServerStatus,
+  Serving,
   SessionBucket,
   TakenSnapshot,
   WatchCounts,
@@ -36,11 +37,13 @@ import { modeOf } from '../util/server-mode.ts';
 import type { ServerMode } from '../util/server-mode.ts';
 import { copyRequestCounters, treeMemoryGauges } from '../metrics/replica-metrics.ts';
 import { processGauges } from '../metrics/process-gauges.ts';
+import { progressGauges } from '../metrics/progress-gauges.ts';
 import { dataDirs } from '../storage/restore.ts';
 import type { AuditLog } from '../security/audit-log.ts';
 import type { Security } from '../security/security.ts';
 import type { SessionHistory } from '../sessions/history.ts';
 import { SessionReports } from '../sessions/reports.ts';
+import { servingOf } from './serving.ts';
 import { shedConnections } from './shed.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
@@ -152,11 +155,8 @@ export class HostStatus implements ServerStatus {
     return this.#zab === undefined ? 'standalone' : modeOf(this.#zab);
   }
 
-  serving(): { readonly serving: boolean; readonly reason: string } {
-    if (this.#host.engine.isHalted) return { serving: false, reason: 'the server has halted' };
-    if (this.#state !== 'serving') return { serving: false, reason: `the server is ${this.#state}` };
-    const isServing = this.#host.engine.isServing || this.#zab?.isReadOnly === true;
-    return { serving: isServing, reason: isServing ? '' : 'the server is looking for a leader' };
+  serving(): Serving {
+    return servingOf(this.#host.engine, this.#state);
   }
 
   /** The last zxid. A synced member reports at least its epoch's first zxid, since it has all earlier history. */
@@ -187,7 +187,7 @@ export class HostStatus implements ServerStatus {
       packets_received: stats.packetsReceived + this.#words,
       packets_sent: stats.packetsSent + this.#words,
       num_alive_connections: this.#listener.connections.size,
-      outstanding_requests: this.#host.engine.outstandingCount,
+      ...progressGauges(this.#host.engine),
       uptime: Math.round(performance.now() - this.#servingSince),
       znode_count: tree.count + 1, // the root counts twice, as in ZooKeeper
       session_passwords_keyed: Number(passwords.areKeyed),

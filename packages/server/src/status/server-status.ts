@@ -153,6 +153,13 @@ export interface Credential {
  */
 export type Authorization = 'granted' | 'reader' | 'unknown' | 'denied';
 
+export interface Serving {
+  readonly serving: boolean;
+  readonly reason: string;
+  /** Set if the reason is a stalled disk, or a lag behind the leader. */
+  readonly stall?: 'disk' | 'lag';
+}
+
 export interface ServerStatus extends MetricsSource {
   readonly settings: LiveSettings;
   /** Undefined for an embedded server, which cannot restart itself. */
@@ -165,7 +172,7 @@ export interface ServerStatus extends MetricsSource {
   /** Wall-clock time. */
   now(): number;
   /** Reports if the server is serving clients and, if not, why. `reason` is empty while serving. */
-  serving(): { readonly serving: boolean; readonly reason: string };
+  serving(): Serving;
   lastZxid(): number;
   /** This member's view of the ensemble; undefined for a standalone server. */
   ensemble(): EnsembleStatus | undefined;

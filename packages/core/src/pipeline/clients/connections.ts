@@ -21,7 +21,7 @@ export interface ConnectionParts {
   readonly ordering: Ordering;
   readonly admission: Admission;
   readonly holders: SessionOwners;
-  readonly load: Pick<Next, 'isFull' | 'isThrottled'>;
+  readonly load: Pick<Next, 'isFull' | 'isThrottled' | 'byteLoad'>;
 }
 
 export class Connections {
@@ -29,6 +29,7 @@ export class Connections {
   readonly #parts: ConnectionParts;
   readonly #ctx: Context;
   #isHeld = false;
+  #isSuspended = false;
   /** While true, no reply is sent: after a digest mismatch the tree may be wrong. */
   isWithheld = false;
   #dirty: Connection[] = [];
@@ -59,6 +60,7 @@ export class Connections {
     const { stats } = this.#ctx;
     stats.bytesReceived += end - start;
     // Reject a client at its first bytes, not on connect: it may send a four-letter word, which every role answers.
+    if (this.#isSuspended) return refuseClient(this.#ctx, connection, 'stalled');
     const { ordering, admission } = this.#parts;
     const isClosed = ordering.kind === 'closed' && !this.#isHeld;
     if (isClosed) stats.closedWithoutLeader++;
@@ -138,7 +140,7 @@ export class Connections {
 
   get isAnswering(): boolean {
     const { ordering } = this.#parts;
-    if (this.#isHeld || this.isWithheld || ordering.kind === 'closed') return false;
+    if (this.#isHeld || this.#isSuspended || this.isWithheld || ordering.kind === 'closed') return false;
     return ordering.kind !== 'leading' || ordering.rejectsClients !== true;
   }
 
@@ -154,7 +156,7 @@ export class Connections {
     const { load } = this.#parts;
     if (stalled.size === 0 || this.#isHeld || load.isFull) return;
     for (const connection of [...stalled]) {
-      if (load.isThrottled) return; // the remaining connections keep their place in line
+      if (load.isThrottled || load.byteLoad >= 1) return; // the remaining connections keep their place in line
       if (connection.stalled === 'outstanding') this.#resume(connection);
     }
   }
@@ -229,6 +231,16 @@ export class Connections {
   closeAll(): void {
     this.#isHeld = false;
     for (const connection of this.#byId.values()) this.disconnect(connection, 'election');
+  }
+
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  /** Disconnects all clients and refuses new ones, or accepts them again. */
+  suspend(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
+    if (isSuspended) for (const connection of this.#byId.values()) this.disconnect(connection);
   }
 
   /** For a handover: closes connections with requests in flight, and returns the idle ones. */

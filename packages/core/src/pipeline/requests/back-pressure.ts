@@ -9,12 +9,17 @@ const deferredMax = 32;
 /** A connection with this many unread reply bytes is paused while reply memory is scarce. */
 const scarceOutputBytesMax = 65536;
 
+/** An idle connection may always send a request of this size, so that pings and reads pass a backlog of writes. */
+const smallRequestBytes = 4096;
+
 /** The load of the later pipeline stages. */
 export interface Load {
   /** True during a leader handover, when no request is admitted. */
   readonly isHeld: boolean;
   /** True at the limit of writes in flight. Connections with queued requests stall. */
   readonly isFull: boolean;
+  /** Bytes of the writes in flight, as a share of their limit. */
+  readonly byteLoad: number;
   /** True once `inFlightMax` requests are in flight. All connections are then paused, even idle ones. */
   readonly isThrottled: boolean;
 }
@@ -31,6 +36,7 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
     load.isHeld ||
     load.isThrottled ||
     connection.isAuthenticating ||
+    (length > smallRequestBytes && isOutOfBytes(ctx, load)) ||
     ((connection.waiting.length > 0 || connection.isRevalidating) && mustWait(ctx, load, connection, length))
   )
     connection.stalled = 'outstanding';
@@ -42,6 +48,9 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
   link.pause();
   return true;
 }
+
+/** Idle connections may fill the limit twice, unless they would overtake others that wait. */
+const isOutOfBytes = ({ stalled }: Context, { byteLoad }: Load): boolean => byteLoad >= (stalled.size > 0 ? 1 : 2);
 
 /** Pauses a connection until the next event loop turn. */
 export function stallForTurn(ctx: Context, connection: Connection): void {

@@ -1,6 +1,7 @@
 // Writes in flight, oldest first.
 
 import { invariant } from '../../base/invariant.ts';
+import type { ReplicaOptions } from '../../contract/options.ts';
 import type { Write } from '../connection/connection.ts';
 
 const compactAt = 1024;
@@ -9,7 +10,7 @@ const compactAt = 1024;
  * Bytes in flight at which back-pressure starts. A thousand 1 MB requests would take gigabytes here, and overflow the
  * send backlog of the learners.
  */
-export const inFlightBytesMax = 32 << 20;
+export const inFlightBytesMax = (options: ReplicaOptions): number => options.inFlightBytesMax ?? 32 << 20;
 
 export class WriteQueue {
   #writes: (Write | undefined)[] = [];

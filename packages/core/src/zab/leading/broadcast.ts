@@ -21,6 +21,7 @@ import { PendingConfig } from './pending-config.ts';
 import type { ReconfigRequest } from './reconfiguration.ts';
 import { Streams } from './streams.ts';
 import type { MemberState } from '../member-state.ts';
+import { pendingBytesMax } from '../queue-limits.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { ZabDisk } from '../zab-disk.ts';
 import type { Application, Ordering, RoleOwner } from '../zab.ts';
@@ -37,9 +38,6 @@ export class Broadcast implements Ordering {
   #proposed: Zxid;
   #traced: Zxid;
   #ownAcked: Zxid;
-  /** Detects a stalled disk: until this zxid is durable, the log must advance within syncLimit of `#awaitedSince`. */
-  #awaitedZxid: Zxid;
-  #awaitedSince = Infinity;
   readonly #confirmations: Confirmations;
   readonly #pending: PendingConfig;
   /** Set when handling the current input has committed a proposal, so that `flush` sends the COMMITs at once. */
@@ -57,23 +55,16 @@ export class Broadcast implements Ordering {
     this.#streams = new Streams(learners, disk);
     this.#pending = new PendingConfig(local, learners);
     this.#confirmations = new Confirmations(local, this.epochStart);
-    this.#proposed = this.#traced = this.#ownAcked = this.#awaitedZxid = this.epochStart;
+    this.#proposed = this.#traced = this.#ownAcked = this.epochStart;
   }
 
   get lastProposed(): Zxid {
     return this.#proposed;
   }
 
-  /** Why the leader must step down: it lost its quorum, or its disk stalled and the other voters form a quorum. */
-  get stepDownReason(): string | undefined {
-    const { now, options, quorums } = this.#local;
-    const isLate = this.#awaitedZxid > this.#ownAcked && now - this.#awaitedSince > options.syncLimitMs;
-    const counts = !isLate || !quorums.isQuorum((sid) => sid !== options.sid);
-    if (quorums.isQuorum((sid) => (sid === options.sid ? counts : isSyncedFollower(this.#learners, sid))))
-      return undefined;
-    return counts
-      ? 'quorum lost: too few synchronized followers are connected'
-      : `local fsync exceeded syncLimit (${options.syncLimitMs} ms)`;
+  get hasQuorum(): boolean {
+    const { options, quorums } = this.#local;
+    return quorums.isQuorum((sid) => sid === options.sid || isSyncedFollower(this.#learners, sid));
   }
 
   get pendingSyncs(): number {
@@ -119,10 +110,6 @@ export class Broadcast implements Ordering {
     const { now, options } = this.#local;
     if (this.#traced < this.#proposed) this.#local.traced('proposed', options.sid, this.#traced, this.#proposed);
     this.#traced = this.#proposed;
-    if (this.#awaitedZxid <= this.#ownAcked) {
-      this.#awaitedZxid = this.#proposed;
-      this.#awaitedSince = now;
-    }
     for (const learner of this.#learners.values()) {
       if (!learner.isForwarded || learner.isObserver || learner.awaitedZxid > learner.acked) continue;
       learner.awaitedZxid = this.#sent;
@@ -140,7 +127,6 @@ export class Broadcast implements Ordering {
     if (zxid <= this.#ownAcked) return;
     this.#local.traced('accepted', this.#local.options.sid, this.#ownAcked, zxid);
     this.#ownAcked = zxid;
-    if (zxid < this.#awaitedZxid) this.#awaitedSince = this.#local.now;
     this.tryCommit();
   }
 
@@ -194,8 +180,14 @@ export class Broadcast implements Ordering {
       if (isQuorum((sid) => this.#ackedBy(sid) >= mark)) highest = mark;
     };
     consider(this.#ownAcked);
+    if (this.#mustWaitForOwnLog) return highest;
     for (const learner of this.#learners.values()) consider(learner.acked);
     return highest;
+  }
+
+  /** Back pressure from the leader's disk: delayed commits slow the clients of all members. A handover admits none. */
+  get #mustWaitForOwnLog(): boolean {
+    return this.#disk.batches.pendingBytes > pendingBytesMax(this.#local.options) && !this.#app.isHandingOver;
   }
 
   #ackedBy(sid: number): number {

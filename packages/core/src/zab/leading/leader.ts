@@ -16,13 +16,11 @@ import { logDisconnect } from './learner-log.ts';
 import { LearnerProgress } from './learner-progress.ts';
 import { LearnerRequests } from './learner-requests.ts';
 import { LearnerRateLimit } from './learner-rate-limit.ts';
+import { dropOversized, whyAckIsOverdue } from './slow-learners.ts';
 import { Synchronizer } from './synchronizer.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
-
-/** Send backlog, in bytes, above which a learner is dropped, unless it is still synchronizing. */
-const backlogMax = 64 << 20;
 
 type Handler = (leader: Leader, learner: LearnerProgress, packet: QuorumPacket) => void;
 
@@ -224,12 +222,14 @@ export class Leader implements Role, Leading {
     for (const learner of this.#drained)
       if (this.#drained.delete(learner) && !learner.isGone) this.#synchronizer.feed(learner);
     this.#broadcast?.turn();
+    if (this.isServing) dropOversized(this, this.#parts);
     if (this.isServing && counterOf(this.#synchronizer.lastProposed) >= this.local.options.counterMax)
       this.#parts.app.beginHandOver('the zxid counter is nearly exhausted: starting a new epoch');
   }
 
   #pong(learner: LearnerProgress, packet: QuorumPacket): void {
     this.#requests.touches(packet);
+    if (learner.link.backlog === 0) learner.catchUpBytes = 0;
     if (packet.zxid !== zxidNone) this.#broadcast?.ponged(learner);
   }
 
@@ -271,14 +271,15 @@ export class Leader implements Role, Leading {
     this.#dropLate();
     this.#admission.tick();
     if (!this.isServing) return;
+    dropOversized(this, this.#parts);
     if (now >= this.#nextPing) {
       this.#nextPing = now + options.tickMs / 2;
       this.#broadcast!.ping();
     }
     if (now < this.#nextCheck) return;
     this.#nextCheck = now + options.tickMs;
-    const reason = this.#broadcast!.stepDownReason;
-    if (reason !== undefined) return this.#parts.node.leave(reason);
+    if (!this.#broadcast!.hasQuorum)
+      return this.#parts.node.leave('quorum lost: too few synchronized followers are connected');
     this.#grantEpochClaim();
   }
 
@@ -294,15 +295,14 @@ export class Leader implements Role, Leading {
   }
 
   #dropLate(): void {
-    const { now, options } = this.local;
+    const { now } = this.local;
     for (const learner of [...this.#learners.values()]) {
       if (learner.isGone || (this.isServing && this.#synchronizer.dropIfIncompatible(learner))) continue;
-      if (learner.link.backlog > backlogMax && learner.state !== 'sending')
-        this.drop(learner, `send backlog exceeds ${backlogMax} bytes`);
-      else if (now >= learner.deadline)
-        this.drop(learner, `timed out in state ${learner.state} (${timeoutOf(learner, this.local, this.#admission)})`);
-      else if (isAckOverdue(learner, this.local))
-        this.drop(learner, `no ACK within syncLimit (${options.syncLimitMs} ms)`);
+      const reason =
+        now >= learner.deadline
+          ? `timed out in state ${learner.state} (${timeoutOf(learner, this.local, this.#admission)})`
+          : whyAckIsOverdue(learner, this.#parts);
+      if (reason !== undefined) this.drop(learner, reason);
     }
   }
 
@@ -331,9 +331,6 @@ export const uncountedBy = ({ learners, local }: Leader): number[] =>
       ({ sid, state, lastZxid }) => state === 'acknowledged' && lastZxid === zxidNone && local.quorums.isVoter(sid),
     )
     .map(({ sid }) => sid);
-
-const isAckOverdue = (learner: LearnerProgress, { now, options }: MemberState): boolean =>
-  learner.hasHistory && learner.awaitedZxid > learner.acked && now - learner.awaitedSince > options.syncLimitMs;
 
 /** Names the limit that set a learner's deadline, for the log. */
 function timeoutOf({ state, hasHistory }: LearnerProgress, { options }: MemberState, admission: Admission): string {

@@ -53,11 +53,15 @@ export class LearnerProgress {
   /** Last zxid sent during synchronization. While the state is `sending`, later entries stay in the history. */
   cursor = zxidZero;
   snapshot: SnapshotSource | undefined;
+  /** Size of the committed transactions sent during synchronization. */
+  diffBytes = 0;
+  /** Extra send backlog that is allowed until it first empties: writes go on while the learner stores a snapshot. */
+  catchUpBytes = 0;
   /** How this learner is synchronized; `none` until synchronization starts. */
   sync: 'none' | 'DIFF' | 'TRUNC' | 'SNAP' = 'none';
   /** The learner is dropped at this time. Each packet extends it by initLimit, or by syncLimit once synchronized. */
   deadline: number;
-  /** While `awaitedZxid > acked`, the next ACK must arrive within syncLimit of `awaitedSince`. */
+  /** While `awaitedZxid > acked`, the timeout of the next ACK runs from `awaitedSince`. */
   awaitedSince = Infinity;
   awaitedZxid: Zxid = zxidZero;
   /** Time since which every ping has found a send backlog; Infinity if the last one found none. */

@@ -22,6 +22,7 @@ import type { Leading } from './leader-interface.ts';
 import { logLearner } from './learner-log.ts';
 import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
+import { isDiffTooLong } from './slow-learners.ts';
 import { beginningOf, planSync, snapshotBacklogMax, syncBacklogMax, writeCommitted } from './sync-plan.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
@@ -171,7 +172,8 @@ export class Synchronizer {
     const { durable } = this.#parts.disk;
     while (learner.state === 'sending') {
       learner.flush(durable);
-      if (learner.link.backlog > (learner.snapshot === undefined ? syncBacklogMax : snapshotBacklogMax)) return;
+      const backlogMax = this.#backlogMax(learner);
+      if (learner.link.backlog > backlogMax) return;
       learner.deadline = this.#local.now + this.#local.options.initLimitMs;
       if (learner.snapshot !== undefined) {
         const chunk = learner.snapshot.next();
@@ -183,17 +185,25 @@ export class Synchronizer {
       if (hasGap && !history.continues(learner.cursor))
         return this.#leading.drop(learner, 'the next transactions for the learner are no longer in memory');
       let index = history.indexAfter(learner.cursor);
-      for (; learner.out.length < syncBacklogMax; index++) {
+      for (; learner.out.length <= Math.min(backlogMax, syncBacklogMax); index++) {
         const entry = history.at(index);
         if (entry === undefined || entry.zxid > this.#committed) return this.#complete(learner);
         writeCommitted(learner.out, entry);
         learner.cursor = entry.zxid;
+        learner.diffBytes += entry.payload.length;
       }
     }
   }
 
+  #backlogMax(learner: LearnerProgress): number {
+    const { commitLogBytes } = this.#local.options;
+    if (isDiffTooLong(learner, this.#parts)) return commitLogBytes;
+    return Math.min(commitLogBytes, learner.snapshot === undefined ? syncBacklogMax : snapshotBacklogMax);
+  }
+
   #complete(learner: LearnerProgress): void {
     const { out } = learner;
+    learner.catchUpBytes = this.#parts.app.treeBytes;
     this.#sendRoster(learner);
     this.#sendHistoryId(learner, historyIdStatus.accept);
     const frame = beginPacket(out, packetTypes.newLeader, this.#broadcast!.epochStart);

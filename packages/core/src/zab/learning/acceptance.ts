@@ -7,6 +7,7 @@ import { invariant } from '../../base/invariant.ts';
 import { newestConfigIn } from '../configuration.ts';
 import { follows } from '../history.ts';
 import type { MemberState } from '../member-state.ts';
+import { pendingBytesMax, proposedBytesMax } from '../queue-limits.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { LeaderChannel } from './leader-channel.ts';
 import { UnreadableTxn } from './learner-safety.ts';
@@ -42,6 +43,12 @@ export class Acceptance {
   /** The highest zxid that is both committed and durable. */
   get ready(): Zxid {
     return this.#committed < this.#durable ? this.#committed : this.#durable;
+  }
+
+  /** A follower that the quorum waits for is not behind. It reads on, or commits would queue up after the proposals. */
+  get isLogBehind(): boolean {
+    const limit = this.#committed > this.#durable ? pendingBytesMax : proposedBytesMax;
+    return this.#parts.disk.batches.pendingBytes > limit(this.#local.options);
   }
 
   /** Resets the tracked log positions to `zxid`, the end of the history after a TRUNC or SNAP. */

@@ -15,6 +15,8 @@ export class Intake {
   /** Bytes that arrived while the disk was busy. */
   readonly #kept = new JuteWriter(64);
   #stream: { readonly snapshot: IncomingSnapshot; readonly complete: () => void } | undefined;
+  /** Defined while reading is paused because the log is behind. */
+  #unthrottle: (() => void) | undefined;
   isBusy = false;
 
   /** `takeAgain` is called with the bytes that were buffered during a disk operation. */
@@ -70,6 +72,15 @@ export class Intake {
     });
     isAtOnce = false;
     if (this.isBusy) this.#link.pause();
+  }
+
+  /** Back pressure: pauses reading while the log is behind, and resumes it afterwards. */
+  throttle(isLogBehind: boolean): void {
+    if (!this.#link.isOpen) return;
+    if (isLogBehind) return this.isBusy ? undefined : this.waitFor((done) => (this.#unthrottle = done));
+    const resume = this.#unthrottle;
+    this.#unthrottle = undefined;
+    resume?.();
   }
 
   /** Drops an incomplete snapshot when the connection closes. */

@@ -19,6 +19,7 @@ import {
 } from '@corral/protocol';
 import type { Epoch, ForwardedRequest, LearnerInfo, SessionId, Zxid } from '@corral/protocol';
 import type { DiskOp, PeerLink } from '../../contract/effects.ts';
+import { labelBacklogMax } from '../labels.ts';
 import type { Identities, LeaderAccess } from '../zab.ts';
 
 const bytesMin = 1024;
@@ -113,7 +114,8 @@ export class LeaderChannel implements LeaderAccess {
   }
 
   labels(bytes: Uint8Array): void {
-    writePacket(this.#out, packetTypes.labels, zxidNone, bytes);
+    if ((this.#link?.backlog ?? Infinity) < labelBacklogMax)
+      writePacket(this.#out, packetTypes.labels, zxidNone, bytes);
   }
 
   differs(zxid: Zxid): void {

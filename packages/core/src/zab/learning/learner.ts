@@ -9,7 +9,6 @@ import {
   readCommitAndActivate,
   readHandOver,
   readInformAndActivate,
-  readRevalidateReply,
 } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { PeerLink } from '../../contract/effects.ts';
@@ -18,10 +17,12 @@ import { receiveLabels } from '../labels.ts';
 import { Acceptance } from './acceptance.ts';
 import { Discovery } from './discovery.ts';
 import { Intake } from './intake.ts';
+import { Lag } from './lag.ts';
 import { LeaderDial } from './leader-dial.ts';
 import { LeaderChannel } from './leader-channel.ts';
 import { isOnlyProposed, leaveAfter, whyClosed, whyTimedOut } from './learner-safety.ts';
 import { LearnerState } from './learner-state.ts';
+import { SessionPackets } from './session-packets.ts';
 import { Succession } from './succession.ts';
 import { Synchronization } from './synchronization.ts';
 import type { MemberState } from '../member-state.ts';
@@ -51,6 +52,8 @@ export class Learner implements Role {
   readonly #dial: LeaderDial;
   readonly #discovery: Discovery;
   readonly sync: Synchronization;
+  readonly lag: Lag;
+  readonly #sessions: SessionPackets;
   phase: Phase = 'connecting';
   #deadline: number;
   /** Set at UPTODATE. If the role ends before that, the election penalizes the leader. */
@@ -74,6 +77,8 @@ export class Learner implements Role {
     this.#discovery = new Discovery(parts, this.#link, this.#intake);
     this.#acceptance = new Acceptance(parts, this.#link);
     this.sync = new Synchronization(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
+    this.lag = new Lag(parts, this.#link, this.#acceptance);
+    this.#sessions = new SessionPackets(parts.app, this.#link, this.lag);
     this.#since = local.now;
     this.#deadline = local.now + local.options.initLimitMs;
   }
@@ -108,10 +113,6 @@ export class Learner implements Role {
     this.#parts.node.leave(whyClosed(this.#local, this.leader, this.phase));
   }
 
-  drained(): void {
-    // Nothing to resume: the limit on writes in flight already bounds the bytes that a learner sends.
-  }
-
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {
     if (connection === this.#connection && this.#link.isOpen) this.#take(bytes, start, end);
   }
@@ -125,15 +126,21 @@ export class Learner implements Role {
       this.#intake.take(bytes, start, end);
       if (!this.#link.isOpen) return;
       if (this.isServing) this.#local.traced('proposed', this.leader, last, history.last);
+      if (history.last !== last) this.lag.proposalReceived();
       if (!this.#intake.isBusy) this.#apply();
+      this.#intake.throttle(this.#acceptance.isLogBehind);
     } catch (error) {
       leaveAfter(error, this.#local, this.#parts.node, this.leader);
     }
   }
 
-  #handle(packet: QuorumPacket): void {
+  #renewDeadline(): void {
     const { syncLimitMs, initLimitMs } = this.#local.options;
     if (!this.isEnding) this.#deadline = this.#local.now + (this.isServing ? syncLimitMs : initLimitMs);
+  }
+
+  #handle(packet: QuorumPacket): void {
+    this.#renewDeadline();
     if (this.#discovery.hasDeferredSnapshot && continuations.has(packet.type))
       return this.#parts.node.leave(`reconnecting to leader ${this.leader} to request a snapshot`, this.leader);
     Learner.#handlers.get(packet.type)?.(this, packet);
@@ -151,12 +158,9 @@ export class Learner implements Role {
     [packetTypes.informAndActivate, (learner, packet) => learner.#informAndActivate(packet)],
     [packetTypes.newLeader, (learner, packet) => learner.#newLeader(packet)],
     [packetTypes.upToDate, (learner) => learner.#upToDate()],
-    [packetTypes.ping, (learner, packet) => learner.#ping(packet.zxid)],
-    [packetTypes.revalidate, (learner, packet) => learner.#revalidated(packet)],
-    [
-      packetTypes.moved,
-      (learner, { data }) => learner.#parts.app.pipeline.learner.moved(readRevalidateReply(data).session),
-    ],
+    [packetTypes.ping, (learner, packet) => learner.#sessions.ping(packet.zxid, learner.isServing)],
+    [packetTypes.revalidate, (learner, packet) => learner.#sessions.revalidated(packet)],
+    [packetTypes.moved, (learner, packet) => learner.#sessions.moved(packet)],
     [packetTypes.labels, (learner, packet) => receiveLabels(learner.#local, learner.leader, packet)],
     [packetTypes.sync, (learner) => learner.#synced()],
     [packetTypes.historyId, (learner, packet) => learner.sync.receiveHistoryId(packet, learner.isServing)],
@@ -205,6 +209,7 @@ export class Learner implements Role {
     const { epoch } = this.#discovery;
     this.sync.newLeader(packet, epoch, () => {
       this.phase = 'established';
+      this.lag.synchronized();
       this.#link.acknowledge(epochStart(epoch));
       // A promoted observer must reconnect as a follower now, because the leader may need it for a quorum.
       if (this.kind === 'observing') this.#succession.checkRole(this.#acceptance.durable);
@@ -229,6 +234,7 @@ export class Learner implements Role {
     if (!this.isServing) return;
     stats.synchronized(this.kind, now - this.#since);
     node.established(this.kind, epoch);
+    this.lag.begin();
     app.follow(this.#link, this.leader, epoch);
     this.#acceptance.acknowledge(this.kind);
     this.#succession.checkRole(this.#acceptance.durable);
@@ -241,6 +247,8 @@ export class Learner implements Role {
     if (this.isServing) this.#acceptance.acknowledge(this.kind);
     this.#apply();
     this.#succession.leaveWhenDone(this.#acceptance.durable);
+    if (this.#intake.isBusy) this.#renewDeadline(); // the leader is not to blame for packets that were not read
+    this.#intake.throttle(this.#acceptance.isLogBehind);
   }
 
   /** Applies the committed, durable transactions, and ends the role if the tree has diverged. */
@@ -253,15 +261,6 @@ export class Learner implements Role {
     this.phase = 'over';
     this.#link.differs(differing);
     this.#parts.node.leave(`digest mismatch with the leader (server ${this.leader})`);
-  }
-
-  #ping(zxid: Zxid): void {
-    this.#link.pong(zxid, this.isServing ? this.#parts.app.pipeline.learner.takeTouched() : []);
-  }
-
-  #revalidated(packet: QuorumPacket): void {
-    const { session, valid } = readRevalidateReply(packet.data);
-    this.#parts.app.pipeline.learner.revalidated(session, valid);
   }
 
   /** A sync is answered after all earlier commits are applied, which may have to wait for the disk. */
@@ -307,10 +306,6 @@ export class Learner implements Role {
     this.#succession.leaveWhenDone(this.#acceptance.durable);
   }
 
-  turn(): void {
-    // Nothing to do per event loop turn: only a leader batches proposals.
-  }
-
   get deadline(): number {
     return Math.min(this.#deadline, this.#dial.deadline, this.#state.deadline);
   }
@@ -320,6 +315,7 @@ export class Learner implements Role {
     if (now >= this.#deadline && !this.#intake.isBusy)
       return this.#parts.node.leave(whyTimedOut(this.#local, this.leader, this.phase));
     this.#dial.tick();
+    if (this.isServing && !this.isEnding) this.lag.tick(this.#intake.isBusy);
     this.#leaveIfWrong(this.#state.overdue());
   }
 

@@ -20,6 +20,7 @@ import type { HttpsOptions } from '../common/https.ts';
 import { KnownHosts } from '../common/known-hosts.ts';
 import { consolePath, linkPage, linkTo } from '../common/links.ts';
 import { limitConnections } from '../common/connection-limit.ts';
+import { notServingText } from '../../admin-client/not-serving.ts';
 import type { ServerStatus } from '../../status/server-status.ts';
 import { addressesToBind } from '../../net/listeners.ts';
 import { isLoopbackAddress } from '../../util/addresses.ts';
@@ -273,7 +274,7 @@ async function serveCommand(
       .send();
   checkBody(primary, request);
   if (command?.always !== true && !facts.serving().serving) {
-    return sendFields(reply, primary, {}, 'This ZooKeeper instance is not currently serving requests');
+    return sendFields(reply, primary, {}, notServingText(facts.serving()));
   }
   const query = queryOf(request);
   const { authorization } = request.headers;

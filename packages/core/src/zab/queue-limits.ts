@@ -1,0 +1,26 @@
+// The byte limits of Zab's queues, as shares of the size of the history in memory.
+
+import type { EnsembleOptions } from './zab.ts';
+
+type Options = Pick<EnsembleOptions, 'commitLogBytes'>;
+
+/** A log batch is closed at this size, so that a slow disk completes an append now and then. */
+export const batchBytesMax = (queueBytes: number): number => (queueBytes * 3) / 32;
+
+/** With more bytes waiting for the local log, a learner stops reading, and a leader's commits wait for its own ACK. */
+export const pendingBytesMax = ({ commitLogBytes }: Options): number => commitLogBytes / 2;
+
+/** The same limit for a follower whose waiting records are all uncommitted. */
+export const proposedBytesMax = ({ commitLogBytes }: Options): number => 4 * commitLogBytes;
+
+/**
+ * Committed bytes that a leader keeps for a synchronizing learner. If more than the tree's size is written while the
+ * tree is sent, the link is slower than the writes, and the learner would never catch up.
+ */
+export const pinnedBytesMax = ({ commitLogBytes }: Options, treeBytes: number): number => commitLogBytes + treeBytes;
+
+/** Bytes of transactions after which a synchronization must end, because the learner applies none before UPTODATE. */
+export const diffBytesMax = (options: Options, treeBytes: number): number => 4 * pinnedBytesMax(options, treeBytes);
+
+/** Committed bytes in a learner's send buffer above which it is dropped. */
+export const backlogBytesMax = ({ commitLogBytes }: Options): number => 2 * commitLogBytes;
