@@ -48,6 +48,21 @@ groups:
           summary: '{{ $labels.instance }} has a digest mismatch with its leader'
           description: Keep its data directory for an investigation. The log names the transaction.
 
+      - alert: CorralStalled
+        expr: stalled{job="corral"} == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} makes no progress and refuses clients'
+          description: Its disk is stalled, or it lags its leader by more than syncLimit. Its log names the cause.
+
+      - alert: CorralSnapshotStalled
+        expr: snapshot_stall_ms{job="corral"} > 60000
+        labels: { severity: warning }
+        annotations:
+          summary: 'A snapshot on {{ $labels.instance }} makes no progress'
+          description: The log keeps growing, and the server will stop serving. Check the volume of dataDir.
+
       - alert: CorralSlowDisk
         expr: rate(fsynctime_sum{job="corral"}[5m]) / rate(fsynctime_count{job="corral"}[5m]) > 100
         for: 5m
