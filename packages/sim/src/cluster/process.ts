@@ -239,6 +239,11 @@ export class SimProcess implements EndOwner, Time {
     return this.#stuck !== undefined;
   }
 
+  /** True while the core waits for an operation of a stalled disk. */
+  get isLogHung(): boolean {
+    return this.isDiskStuck && this.#shell.disk.oldestPending < Infinity;
+  }
+
   /** Stalls the disk: operations queue up until `releaseDisk`. */
   holdDisk(): void {
     this.#stuck ??= [];

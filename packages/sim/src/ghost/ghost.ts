@@ -103,6 +103,7 @@ export class Ghost {
   readonly proposals = new Map<number, Proposal>();
   /** The highest zxid that was ever proposed. */
   newestProposal = 0;
+  largestProposalBytes = 0;
   /** All committed transactions, in commit order. */
   readonly committed: { readonly zxid: number; readonly hash: number }[] = [];
   readonly committedHash = new Map<number, number>();

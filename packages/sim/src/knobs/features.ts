@@ -78,6 +78,7 @@ export function drawFeatures(random: Random): Features {
     ...(random.chance(12) && { readOnly: 1 }),
     ...(random.chance(30) && { xidsRestart: 1 }),
     ...(random.chance(6) && { diskBudgetBytes: random.pick([2000, 8000]) }),
+    ...(random.chance(8) && { queueBytes: random.pick([1024, 4096]) }),
   };
 }
 

@@ -17,6 +17,9 @@ export class EngineMachine<E extends Member | Replica> {
   step(input: Input): void {
     this.engine.step(input);
   }
+  get acceptsClients(): boolean {
+    return this.engine.isServing;
+  }
   get digest(): bigint {
     return this.engine.inspect().tree.digest.value;
   }

@@ -32,8 +32,12 @@ export interface Machine {
   readonly role: Role;
   /** The server's currentEpoch. */
   readonly epoch: number;
-  /** True while the server has an established role and accepts client requests. */
+  /** True while the server has an established role. */
   readonly isServing: boolean;
+  /** Like `isServing`, but false while the server is stalled or lags. */
+  readonly acceptsClients?: boolean;
+  /** Sizes of the log records that are not durable, of the history in memory, and of the tree. */
+  readonly queues?: { readonly pendingBytes: number; readonly historyBytes: number; readonly treeBytes: number };
   readonly isReadOnly?: boolean;
   readonly hasVote?: boolean;
   /** True if a transaction waits to be logged. A leader may already have it in a snapshot, but has not acknowledged it. */

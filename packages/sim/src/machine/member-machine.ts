@@ -77,6 +77,10 @@ class MemberMachine extends EngineMachine<Member> implements Machine {
   get hasUnloggedTxn(): boolean {
     return !this.engine.zab.disk.batches.idle;
   }
+  get queues(): NonNullable<Machine['queues']> {
+    const { pendingLogBytes, zab, treeBytes } = this.engine;
+    return { pendingBytes: pendingLogBytes, historyBytes: zab.local.history.bytes, treeBytes };
+  }
   get hasVote(): boolean {
     return this.engine.zab.local.vote.isHeld;
   }
@@ -121,7 +125,7 @@ function ensembleOptions(
     electionMaxMs: 2000,
     electionFinalizeMs: 50,
     commitLogCount: knobs.commitLogCount,
-    commitLogBytes: 1 << 20,
+    commitLogBytes: knobs.queueBytes || 1 << 20,
     counterMax: knobs.counterMax,
     forceSnapshotSync: false,
     leaderServes: true,
@@ -160,6 +164,8 @@ function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Kno
     passwords: dialectOf(knobs, sid) === undefined ? passwordsOf(seed) : undefined,
     requiredSchemes: [],
     outstandingMax: 1000,
+    ...(knobs.queueBytes > 0 && { inFlightBytesMax: knobs.queueBytes }),
+    syncLimitMs: knobs.syncLimitMs,
     outputBytesMax: 1 << 20,
     sessionlessTimeoutMs: 10_000,
     containerCheckMs: 2 * knobs.tickMs,

@@ -79,6 +79,7 @@ export class Operator extends Drill {
     const isSettled = ({ process }: SimNode): boolean =>
       process?.isDiskIdle === true &&
       process.machine?.applied === ghost.lastCommitted &&
+      process.machine.acceptsClients === true &&
       ghost.server(process.sid).history.last === ghost.lastCommitted;
     const isDone = (): boolean =>
       this.#writers.every(({ isIdle }) => isIdle) && servers.every(isSettled) && this.leader !== undefined;

@@ -53,7 +53,9 @@ export function hangUnderLoad(operator: Operator, node: SimNode): void {
     `a disk hangs while ${node.isStandalone ? 'standalone' : node.process?.machine?.role}`,
   );
   node.process?.holdDisk();
-  load(operator, others, 12, syncLimitMs / random.pick([4, 20]));
+  // A burst shows what piles up before the server notices the hang.
+  if (random.chance(40)) load(operator, others, 16, syncLimitMs / 20);
+  else load(operator, others, 4, syncLimitMs / 2);
   cluster.run(random.pick([0, 4, 4]) * syncLimitMs);
 }
 

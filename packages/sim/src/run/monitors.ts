@@ -1,9 +1,10 @@
-// Attaches the handover and history id checkers to a random run. Scenarios omit them, because they may replace all
-// data, which would violate invariant 54 (one history id).
+// Attaches the checkers of handovers, bounds and the history id to a random run. Scenarios omit them, because they may
+// replace all data, which would violate invariant 54 (one history id).
 
 import { HandoverChecker } from '../checkers/handover.ts';
 import { HistoryIdChecker } from '../checkers/history-id.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { Bounds } from './bounds.ts';
 
 const waitMsMax = 60_000;
 
@@ -19,9 +20,13 @@ export class Monitors {
       handover.sent(sent);
       this.#historyId.sent(sent);
     });
+    const bounds = new Bounds(cluster);
     const epochs: number[] = [];
     auditor.afterStep = (sid, machine) => {
-      handover.stepped(sid, machine, cluster.node(sid).clock.mono(queue.now));
+      const { clock, process } = cluster.node(sid);
+      const now = clock.mono(queue.now);
+      handover.stepped(sid, machine, now);
+      bounds.stepped(process!, machine, now);
       if (machine.epoch === epochs[sid]) return;
       epochs[sid] = machine.epoch;
       // Check the history id of a server that has entered an epoch. A LOOKING one has only loaded its epoch from disk.

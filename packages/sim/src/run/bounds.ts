@@ -1,0 +1,110 @@
+// Invariants 65 to 67: a server that accepts clients is not far behind and has a working disk, and no queue outgrows its
+// limit. Checked after each input of a Corral server.
+
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SimProcess } from '../cluster/process.ts';
+import { epochOfZxid, hex } from '../ghost/ghost.ts';
+import type { Machine } from '../machine/machine.ts';
+
+/** What is measured of one process. */
+interface Watch {
+  readonly process: SimProcess;
+  /** The server's clock at its last input. */
+  steppedAt: number;
+  /** A commit that the server has yet to apply, and for how long it has served without it. */
+  awaited: number;
+  staleMs: number;
+  hungMs: number;
+  treeBytes: number;
+  connections: number;
+}
+
+/** A server notices a delay at a tick, and timers may be late. */
+const slackTicks = 5;
+/** The longest time for which the disk budget holds an append back. */
+const budgetDelayMs = 500;
+/** Largest size of the requests that back pressure lets through, one per connection. */
+const smallRequestBytes = 4096;
+
+export class Bounds {
+  readonly #cluster: Cluster;
+  readonly #watches: Watch[] = [];
+  #connectionsMax = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** `now`: the server's own clock. */
+  stepped(process: SimProcess, machine: Machine, now: number): void {
+    const { knobs, auditor } = this.#cluster;
+    const { sid } = process;
+    if (auditor.ghost.apache.has(sid)) return;
+    if (this.#watches[sid]?.process !== process)
+      this.#watches[sid] = { process, steppedAt: now, awaited: 0, staleMs: 0, hungMs: 0, treeBytes: 0, connections: 0 };
+    const watch = this.#watches[sid];
+    // A paused process can do nothing, so a pause counts as one tick.
+    const elapsedMs = Math.min(now - watch.steppedAt, knobs.tickMs);
+    watch.steppedAt = now;
+    this.#checkStaleness(watch, machine, elapsedMs);
+    this.#checkDisk(watch, machine, elapsedMs);
+    if (knobs.queueBytes > 0) this.#checkMemory(watch, machine);
+  }
+
+  #checkStaleness(watch: Watch, machine: Machine, elapsedMs: number): void {
+    const { knobs, auditor } = this.#cluster;
+    const { ghost } = auditor;
+    if (machine.applied >= watch.awaited || machine.acceptsClients !== true) {
+      // Only the commits of the server's own leader count.
+      const { lastCommitted } = ghost;
+      watch.awaited = epochOfZxid(lastCommitted) <= machine.epoch ? lastCommitted : 0;
+      watch.staleMs = 0;
+      return;
+    }
+    const limitMs = 2.5 * knobs.syncLimitMs + slackTicks * knobs.tickMs;
+    if ((watch.staleMs += elapsedMs) <= limitMs) return;
+    const facts = `server ${watch.process.sid} serves ${hex(machine.applied)} more than ${limitMs} ms after the commit of ${hex(watch.awaited)}`;
+    ghost.fail(65, 'bounded staleness', facts);
+  }
+
+  #checkDisk(watch: Watch, machine: Machine, elapsedMs: number): void {
+    const { knobs, auditor } = this.#cluster;
+    const { process } = watch;
+    watch.hungMs = process.isLogHung ? watch.hungMs + elapsedMs : 0;
+    const limitMs = knobs.syncLimitMs + slackTicks * knobs.tickMs + (knobs.diskBudgetBytes > 0 ? budgetDelayMs : 0);
+    if (watch.hungMs <= limitMs) return;
+    // A handover takes up to another syncLimit. A standalone server, in epoch 0, has no successor.
+    const leads = machine.role === 'leading' && machine.isServing && machine.epoch > 0;
+    if (machine.acceptsClients !== true && !(leads && watch.hungMs > limitMs + knobs.syncLimitMs)) return;
+    const what = machine.acceptsClients === true ? 'accepts clients' : 'leads';
+    auditor.ghost.fail(66, 'hung disk', `server ${process.sid} ${what} after its disk has hung for ${watch.hungMs} ms`);
+  }
+
+  #checkMemory(watch: Watch, { queues, connections, role, isServing, applied, epoch }: Machine): void {
+    if (queues === undefined) return;
+    const { knobs, auditor, nodes, network } = this.#cluster;
+    const { ghost } = auditor;
+    // Apache's servers apply no back pressure by bytes.
+    if (knobs.apache > 0) return;
+    const { sid } = watch.process;
+    const check = (name: string, bytes: number, limit: number): void => {
+      if (bytes > limit)
+        ghost.fail(67, 'bounded memory', `server ${sid} holds ${bytes} bytes ${name}; the limit is ${limit}`);
+    };
+    watch.treeBytes = Math.max(watch.treeBytes, queues.treeBytes);
+    watch.connections = connections?.length ?? 0;
+    const open = this.#watches.reduce((sum, each) => sum + each.connections, 0);
+    this.#connectionsMax = Math.max(this.#connectionsMax, open);
+    const small = this.#connectionsMax * Math.min(smallRequestBytes, ghost.largestProposalBytes);
+    const inFlight = nodes.size * (knobs.queueBytes + ghost.largestProposalBytes) + small;
+    const pinned = knobs.queueBytes + watch.treeBytes;
+    // Until its first commit, a server may hold all that it has recovered or received in a DIFF.
+    if (!isServing || epochOfZxid(applied) !== epoch) return;
+    if (role !== 'leading') return check('of history', queues.historyBytes, 8 * pinned + 2 * inFlight);
+    check('for its log', queues.pendingBytes, knobs.queueBytes + 3 * inFlight);
+    check('of history', queues.historyBytes, pinned + 2 * inFlight);
+    for (const { port, acceptor, dialer, toDialer } of network.connections.values())
+      if (port === 'quorum' && acceptor === sid && !toDialer.isEnding)
+        check(`for learner ${dialer}`, network.backlog(toDialer), 3 * pinned + 2 * inFlight);
+  }
+}
