@@ -82,11 +82,12 @@ export class SimFile {
   power(random: Random): void {
     if (this.dirty.size > 0 || this.size !== this.durableSize) {
       const size = this.#sizeAfterPower(random);
+      const isAllTorn = random.chance(50);
       const fates = new Map<number, number>();
       const kept = [...this.dirty].filter((sector) => {
         const page = Math.floor(sector / sectorsPerPage);
         let fate = fates.get(page);
-        if (fate === undefined) fates.set(page, (fate = random.below(3)));
+        if (fate === undefined) fates.set(page, (fate = isAllTorn ? 2 : random.below(3)));
         return fate === 0 ? false : fate === 1 ? true : random.chance(50);
       });
       this.#writeBack(size, (sector) => kept.includes(sector));

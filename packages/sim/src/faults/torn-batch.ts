@@ -9,10 +9,12 @@ import { sectorBytes } from '../disk/sim-file.ts';
 const firstId = 2 ** 30;
 const writers = 8;
 
-export function tearBatch(cluster: Cluster, node: SimNode, random: Random): string | undefined {
+export function tearBatch(cluster: Cluster, node: SimNode, random: Random): string {
   const { queue, knobs } = cluster;
-  if (node.process?.machine?.isServing !== true) return undefined;
-  const victims = random.chance(50) ? [node] : cluster.members;
+  const isServing = (): boolean => node.process?.machine?.isServing === true;
+  cluster.runUntil(isServing, knobs.initLimitMs);
+  if (!isServing()) return `no batch of ${node.name} is torn: it does not serve`;
+  const victims = random.chance(30) ? [node] : cluster.members;
   const id = firstId + writers * random.below(2 ** 24);
   const clients = Array.from(
     { length: writers },
@@ -23,7 +25,7 @@ export function tearBatch(cluster: Cluster, node: SimNode, random: Random): stri
     client.connected = () => void connecting.delete(client);
     client.start();
   }
-  cluster.runUntil(() => connecting.size === 0, knobs.tickMs);
+  cluster.runUntil(() => connecting.size === 0, knobs.initLimitMs);
   // While a disk is held, the writes gather in one batch.
   for (const { process, disk } of victims) {
     process?.holdDisk();
@@ -31,7 +33,8 @@ export function tearBatch(cluster: Cluster, node: SimNode, random: Random): stri
     disk.crashInWrite(3 * sectorBytes);
   }
   for (const client of clients)
-    client.submit({ kind: 'create', path: `/torn${client.id}`, value: 'x'.repeat(random.below(sectorBytes)) });
-  queue.after(12 * knobs.delayMaxMs, () => clients.forEach((client) => client.stop()));
-  return `${victims.map(({ name }) => name).join(', ')} will lose power inside a long write`;
+    client.submit({ kind: 'create', path: `/torn${client.id}`, value: 'x'.repeat(random.pick([0, 2 * sectorBytes])) });
+  cluster.runUntil(() => victims.every(({ state }) => state !== 'up'), 30 * knobs.delayMaxMs);
+  for (const client of clients) client.stop();
+  return `a power loss is aimed at a long write of ${victims.map(({ name }) => name).join(', ')}`;
 }
