@@ -85,6 +85,8 @@ async function startServer(
   [port, adminPort]: number[],
 ): Promise<Server> {
   const settings = Object.fromEntries(lines.map((line) => line.split(/=(.*)/, 2) as [string, string]));
+  // Otherwise a slow machine would delete empty containers before the script has read them.
+  settings['znode.container.checkIntervalMs'] ??= '86400000';
   const server = Object.assign(await Server.prepare({ ...serverOf(checkout), dir, settings }), { port, adminPort });
   if (settings['standaloneEnabled'] === 'false') {
     server.lines = [`server.1=${server.address}:${server.ports.leader}:${server.ports.election}`];
