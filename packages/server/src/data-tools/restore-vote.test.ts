@@ -79,6 +79,17 @@ test('a tree that differed from another member loses against an intact one', () 
   expect([false, true].map((hasDiffered) => planVote(directories, 'now', { hasDiffered }).epoch)).toEqual([3, 2]);
 });
 
+test.each([
+  { digestError: 0, lastZxid: last, log: 'log.300000001' },
+  { digestError: 1, lastZxid: 0, log: 'damaged-now/log.300000001' },
+])('a member that is to follow keeps only an intact tree: %j', ({ digestError, lastZxid, log }) => {
+  const { directories, at } = member(digestError);
+  fs.rmSync(at('currentEpoch'));
+  planVote(directories, 'now', { follows: true }).apply();
+  expect(tryStartup(directories)).toMatchObject({ noVote: [], result: { lastZxid }, epochs: { accepted: 5 } });
+  expect(fs.existsSync(path.join(directoriesOf(directories).logDir, log))).toBe(true);
+});
+
 test('a start between the return of the logs and of the snapshots loses neither', () => {
   const { directories, at, boot } = member();
   fs.writeFileSync(at('currentEpoch'), 'x');

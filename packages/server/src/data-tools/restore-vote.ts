@@ -8,6 +8,7 @@ import {
   isSetAside,
   logFilesIn,
   recover,
+  setAside,
   snapshotFileName,
   snapshotOf,
   snapshotsIn,
@@ -66,11 +67,13 @@ export interface VoteTerms {
   readonly epochMin?: number;
   /** The tree differed from another member's, which the files may not show. */
   readonly hasDiffered?: boolean;
+  /** Another member's history is to win. A diverged tree is then set aside, because a DIFF would not correct it. */
+  readonly follows?: boolean;
 }
 
 export interface PlannedVote {
   readonly repair: Repair;
-  /** The last zxid and the currentEpoch after the repair. */
+  /** The last zxid of the remaining history, and its currentEpoch. */
   readonly zxid: Zxid;
   readonly epoch: number;
   /** The ACL of the remaining tree's root; undefined if there is no tree, or access rules restrict it further. */
@@ -80,23 +83,31 @@ export interface PlannedVote {
 }
 
 /**
- * Plans the same repair for a member that is known to have no vote, and may still be running. Set-aside files that no
- * repair makes readable stay where they are, and the member votes without data. Throws if it could not start.
+ * Plans the same repair for a member that is known to have no vote, and may still be running. Files that no
+ * repair makes readable are left aside, and the member votes without data. Throws if it could not start.
  */
 export function planVote(directories: DataDirectories, stamp: string, terms: VoteTerms = {}): PlannedVote {
-  for (const movesBack of [true, false]) {
+  const attempt = (keepsData: boolean): (PlannedVote & { readonly isDoubtful: boolean }) | undefined => {
     const files = new PlannedFiles(new NodeFiles());
+    const dirs = directoriesOf(directories);
+    if (!keepsData && !isEmpty(files, directories)) setAside(files, dirs, `damaged-${stamp}`);
     const plan = new VotePlan(directories, files, false);
-    const repair = plan.make(stamp, terms, movesBack);
+    const repair = plan.make(stamp, terms, keepsData);
     const { starts, lastZxid: zxid } = repair.diagnosis;
-    if (starts && zxid !== undefined)
-      return { repair, zxid, epoch: plan.currentEpoch, rootAcl: plan.rootAcl, apply: () => files.apply() };
-  }
+    if (!starts || zxid === undefined) return undefined;
+    const { currentEpoch: epoch, rootAcl, isDoubtful } = plan;
+    return { repair, zxid, epoch, rootAcl, isDoubtful, apply: () => files.apply() };
+  };
+  const whole = attempt(true);
+  if (whole !== undefined && !(whole.isDoubtful && terms.follows === true)) return whole;
+  const empty = attempt(false);
+  if (empty !== undefined) return { ...empty, zxid: whole?.zxid ?? empty.zxid };
   throw new Error(`no repair makes ${directories.dataDir} readable; corral doctor --data-dir shows why`);
 }
 
 class VotePlan {
   currentEpoch = 0;
+  isDoubtful = false;
   rootAcl: readonly Acl[] | undefined;
   readonly #directories: DataDirectories;
   readonly #dirs: ReturnType<typeof directoriesOf>;
@@ -120,7 +131,7 @@ class VotePlan {
         `${directories.dataDir} has no transaction logs: name the dataLogDir with --data-log-dir, even if it is the same directory`,
       );
     if (isSetAside(files, this.#dirs.snapDir) && isEmpty(files, directories))
-      this.#losses.push('all data of this member: no damaged-* directory has a usable snapshot');
+      this.#losses.push('all data of this member: no damaged-* directory has a usable history');
     const { actions, losses, diagnosis } = planRepair(directories, files, stamp, this.#dryRun);
     const { lastZxid } = diagnosis;
     if (lastZxid === undefined) return { actions: [], losses: [], diagnosis };
@@ -132,7 +143,8 @@ class VotePlan {
     if (state?.access.isEnabled === false) this.rootAcl = state.tree.acl(0);
     const hasDiverged = state?.hasDiverged === true;
     if (hasDiverged) this.#acceptDigests(state, lastZxid);
-    this.#writeEpochs(lastZxid, hasDiverged || hasDiffered, epochMin);
+    this.isDoubtful = hasDiverged || hasDiffered;
+    this.#writeEpochs(lastZxid, this.isDoubtful, epochMin);
     return { actions: this.#actions, losses: this.#losses, diagnosis: diagnose(directories, files) };
   }
 

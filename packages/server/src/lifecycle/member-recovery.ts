@@ -5,7 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { formatZxid } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { planVote } from '../data-tools/restore-vote.ts';
-import type { PlannedVote } from '../data-tools/restore-vote.ts';
+import type { PlannedVote, VoteTerms } from '../data-tools/restore-vote.ts';
 import type { Logger } from '../logging/logger.ts';
 import { closedAcl } from '../status/authorization.ts';
 import type { ServerStatus } from '../status/server-status.ts';
@@ -29,7 +29,7 @@ export class MemberRecovery implements VoteRecovery {
   /** Anybody may ask for the remaining history, so the files are read once per `#position`. */
   #examined: { readonly position: string; readonly result: Examined } | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #accepted: { readonly position: string; readonly zxid: number; readonly epoch: number } | undefined;
+  #accepted: { readonly position: string; readonly zxid: number; readonly terms: VoteTerms } | undefined;
 
   constructor(facts: Facts, stop: () => Promise<void>, logger: Logger) {
     this.#facts = facts;
@@ -67,7 +67,7 @@ export class MemberRecovery implements VoteRecovery {
     return superDigest || x509SuperUser ? closedAcl : undefined;
   }
 
-  restore({ zxid, epoch, dryRun }: RestoreRequest): RemainingHistory | string {
+  restore({ zxid, epoch, follows, dryRun }: RestoreRequest): RemainingHistory | string {
     const left = this.#refusal ?? this.#examine();
     if (typeof left === 'string') return left;
     if (zxid !== undefined && zxid !== left.zxid) return changed(left.zxid, zxid);
@@ -78,7 +78,7 @@ export class MemberRecovery implements VoteRecovery {
     const limit = acceptedEpoch + epochRaiseMax;
     if (epoch > limit) return `epoch ${epoch} is too far above this server's acceptedEpoch (limit: ${limit})`;
     if (dryRun) return left;
-    this.#accepted = { position: this.#position, zxid: left.zxid, epoch };
+    this.#accepted = { position: this.#position, zxid: left.zxid, terms: { epochMin: epoch, follows } };
     this.#logger.warn({ zxid: formatZxid(left.zxid) }, 'an operator restores the vote of this server: restarting');
     setTimeout(() => void this.#stop(), responseMs);
     return left;
@@ -86,13 +86,13 @@ export class MemberRecovery implements VoteRecovery {
 
   /** Repairs the files of the stopped server. After a failure it starts without a vote, as before. */
   async repair(): Promise<void> {
-    const { position, zxid, epoch } = this.#accepted!;
+    const { position, zxid, terms } = this.#accepted!;
     const { dataDir, dataLogDir } = this.#facts.config;
     let unlock: (() => void) | undefined;
     try {
       if (position !== this.#position) throw new Error('a leader has begun to synchronize this server');
       unlock = await lockDataDirs([dataDir, dataLogDir]);
-      const plan = this.#plan(epoch);
+      const plan = this.#plan(terms);
       if (plan.zxid !== zxid) throw new Error(changed(plan.zxid, zxid));
       plan.apply();
       const { actions, losses } = plan.repair;
@@ -126,7 +126,7 @@ export class MemberRecovery implements VoteRecovery {
   #examine(): Examined {
     let result: Examined;
     try {
-      const { zxid, epoch, rootAcl, repair } = this.#plan(0);
+      const { zxid, epoch, rootAcl, repair } = this.#plan({});
       result = { zxid, epoch, rootAcl, losses: repair.losses };
     } catch (error) {
       result = (error as Error).message;
@@ -135,11 +135,11 @@ export class MemberRecovery implements VoteRecovery {
     return result;
   }
 
-  #plan(epochMin: number): PlannedVote {
+  #plan(terms: VoteTerms): PlannedVote {
     const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
     const { obstacles } = this.#facts.ensemble()!.guards.status();
     const hasDiffered = obstacles.some(({ kind }) => kind === 'differs');
-    return planVote(this.#facts.config, stamp, { epochMin, hasDiffered });
+    return planVote(this.#facts.config, stamp, { ...terms, hasDiffered });
   }
 }
 

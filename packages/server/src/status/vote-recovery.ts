@@ -15,6 +15,8 @@ export interface RestoreRequest {
   readonly zxid: number | undefined;
   /** A lower bound for currentEpoch. */
   readonly epoch: number;
+  /** True if another member's history is to win. */
+  readonly follows: boolean;
   readonly dryRun: boolean;
 }
 

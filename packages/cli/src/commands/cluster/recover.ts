@@ -23,6 +23,9 @@ export interface RecoverOptions {
   readonly dryRun?: boolean;
 }
 
+/** How long to wait for runs that were started on the other machines at the same time. */
+const concurrentRunsMs = 5000;
+
 type Member = Vote & History;
 type Plan = RecoveryPlan<Member>;
 
@@ -55,7 +58,9 @@ export class Recovery {
     }
     if (ports.size > 0) await this.#confirm([...ports.keys()], plan);
     for (const [member, port] of ports) await this.#restore(member, port, plan);
-    if (elsewhere.length > 0) throw new CodedError('ConnectFailed', `no quorum yet:\n${elsewhere.join('\n')}`);
+    const isRestored = (): boolean => plan.restore.every(({ id }) => this.#survey.of(id)?.hasVote === true);
+    if (elsewhere.length > 0 && !(await this.#survey.until(concurrentRunsMs, isRestored)))
+      throw new CodedError('ConnectFailed', `no quorum yet:\n${elsewhere.join('\n')}`);
     const leader = await this.#leader(members);
     const zxid = formatZxid(plan.source.zxid);
     if (members.find(({ id }) => id === leader)?.zxid !== plan.source.zxid)
@@ -128,7 +133,8 @@ export class Recovery {
   }
 
   async #post(member: Member, port: Port, { source, epoch }: Plan, dryRun: boolean): Promise<void> {
-    const query = `zxid=${formatZxid(member.zxid)}&epoch=${member === source ? epoch : 0}&dry_run=${dryRun}`;
+    const role = member === source ? `epoch=${epoch}` : 'follow=true';
+    const query = `zxid=${formatZxid(member.zxid)}&${role}&dry_run=${dryRun}`;
     const globals = { ...this.#globals, timeout: this.#options.wait };
     const result = await askAsAdmin<'restore_vote'>(port, 'POST', `restore_vote?${query}`, globals);
     if (typeof result.answer?.server_id === 'number') return;

@@ -27,15 +27,25 @@ function acceptConfig(facts: ServerStatus, query: Call['query'], describe: Call[
 }
 
 function restoreVote(facts: ServerStatus, query: Call['query'], describe: Call['describe']): Answer<'restore_vote'> {
-  const { dry_run: dryRun = 'false', zxid = '', epoch = '0', ...unknown } = query;
-  const isValid = /^(true|false)$/.test(dryRun) && /^(0x[0-9a-f]{1,14})?$/i.test(zxid) && /^\d{1,10}$/.test(epoch);
+  const { dry_run: dryRun = 'false', zxid = '', epoch = '0', follow = 'false', ...unknown } = query;
+  const isValid =
+    [dryRun, follow].every((flag) => /^(true|false)$/.test(flag)) &&
+    /^(0x[0-9a-f]{1,14})?$/i.test(zxid) &&
+    /^\d{1,10}$/.test(epoch);
   if (Object.keys(unknown).length > 0 || !isValid || (zxid === '' && dryRun === 'false'))
-    return { error: 'expected dry_run=true, or zxid=0x... as the dry run reports it and optionally epoch=N' };
+    return {
+      error: 'expected dry_run=true, or zxid=0x... as the dry run reports it and optionally epoch=N or follow=true',
+    };
   const ensemble = facts.ensemble();
   if (ensemble === undefined) return standalone;
   if (facts.recovery === undefined) return embedded;
-  describe(`zxid=${zxid} epoch=${epoch} dry_run=${dryRun}`);
-  const request = { zxid: zxid === '' ? undefined : Number(zxid), epoch: Number(epoch), dryRun: dryRun === 'true' };
+  describe(`zxid=${zxid} epoch=${epoch} follow=${follow} dry_run=${dryRun}`);
+  const request = {
+    zxid: zxid === '' ? undefined : Number(zxid),
+    epoch: Number(epoch),
+    follows: follow === 'true',
+    dryRun: dryRun === 'true',
+  };
   const left = facts.recovery.restore(request);
   return typeof left === 'string' ? { error: left } : { server_id: ensemble.sid, ...historyFields(left) };
 }
@@ -61,7 +71,7 @@ export const voteCommands = [
   {
     name: 'restore_vote',
     meaning:
-      'Restarts a member that has no vote and no leader, so that it votes with its remaining history. Takes `dry_run=true`, or the `zxid=0x...` that this reports and a minimum `epoch=N`. Use `corral cluster recover`, which compares the members first. Not in Apache.',
+      'Restarts a member that has no vote and no leader, so that it votes with its remaining history. Takes `dry_run=true`, or the `zxid=0x...` that this reports, with a minimum `epoch=N` for the member that is to lead and `follow=true` for the others. Use `corral cluster recover`, which compares the members first. Not in Apache.',
     aliases: [],
     always: true,
     guard: 'changes',
