@@ -24,6 +24,7 @@ export interface Vote {
   readonly admin: Port | undefined;
   readonly clientPorts: readonly unknown[];
   readonly isVoter: boolean;
+  /** False while a guard withholds the vote. A joining server has one before it learns that it is a voter. */
   readonly hasVote: boolean;
   readonly hasData: boolean;
   readonly historyId: string | null;
@@ -141,7 +142,7 @@ function readVote(answer: Answer<'vote'>, at: string, admin: Port | undefined): 
     admin,
     clientPorts: Array.isArray(ports) ? ports : [],
     isVoter: answer.is_voter === true,
-    hasVote: answer.has_vote === true,
+    hasVote: answer.has_vote === true || answer.is_suspended === false,
     hasData: answer.has_data,
     historyId: line(answer.history_id) || null,
     startId: line(answer.start_id),

@@ -211,6 +211,8 @@ export type AdminAnswers = {
     readonly admin_https: boolean;
     readonly is_voter: boolean;
     readonly has_vote: boolean;
+    /** A guard withholds the vote, whatever the role of this server is. */
+    readonly is_suspended: boolean;
     readonly has_data: boolean;
     readonly history_id: string | null;
     /** Changes with every start; null for an embedded server. */

@@ -59,7 +59,7 @@ export class MemberRecovery implements VoteRecovery {
     const { hasVote, lastLogged, obstacles } = ensemble.guards.status();
     if (hasVote || lastLogged > 0) return undefined;
     if (ensemble.currentEpoch < 0) {
-      const left = this.#cached ?? (ensemble.phase === 'synchronization' ? undefined : this.#examine());
+      const left = this.#cached ?? (obstacles.length === 0 ? undefined : this.#examine());
       if (typeof left !== 'object') return closedAcl;
       if (left.zxid > 0) return left.rootAcl ?? closedAcl;
     } else if (obstacles.every(({ kind }) => kind === 'newEnsemble' || kind === 'newerConfig')) return undefined;
@@ -107,10 +107,12 @@ export class MemberRecovery implements VoteRecovery {
   get #refusal(): string | undefined {
     const ensemble = this.#facts.ensemble();
     if (ensemble === undefined) return 'a standalone server needs no vote';
-    const { sid, leader, phase, guards } = ensemble;
-    if (leader !== undefined || phase === 'synchronization') return `server ${sid} has found a leader`;
-    if (lacksVote(ensemble)) return undefined;
-    return `server ${sid} ${guards.status().hasVote ? 'has a vote' : 'is not a voter'}`;
+    const { sid, leader, guards } = ensemble;
+    const { hasVote, obstacles } = guards.status();
+    if (leader === undefined && !lacksVote(ensemble))
+      return `server ${sid} ${hasVote ? 'has a vote' : 'is not a voter'}`;
+    // The phase would not tell: a learner also waits in synchronization for a leader that has no quorum.
+    return obstacles.length === 0 ? `server ${sid} has found a leader` : undefined;
   }
 
   /** Changes whenever a leader changes the history on disk. */

@@ -16,10 +16,11 @@ export const historyFields = ({
   losses,
 }: RemainingHistory): Omit<AdminAnswers['restore_vote'], 'server_id'> => ({ zxid: formatZxid(zxid), epoch, losses });
 
-/** True for a voter of the committed or the proposed configuration that has no vote. */
-export function lacksVote({ sid, isVoter, guards }: EnsembleStatus): boolean {
-  const { hasVote, nextConfig } = guards.status();
-  return !hasVote && (isVoter || nextConfig?.members.get(sid)?.role === 'participant');
+/** True if the vote is suspended. That includes a joining server, which may not know yet that it is a voter. */
+export function lacksVote({ isVoter, guards }: EnsembleStatus): boolean {
+  const { hasVote, obstacles } = guards.status();
+  if (isVoter) return !hasVote;
+  return obstacles.some(({ kind }) => kind !== 'othersHaveNoVote' && kind !== 'newerConfig' && kind !== 'awaitsData');
 }
 
 function historyOf({ recovery }: ServerStatus, ensemble: EnsembleStatus): AdminAnswers['vote']['history'] {
@@ -47,6 +48,7 @@ export function vote(facts: ServerStatus): AdminAnswers['vote'] | typeof standal
     admin_https: config.adminForceHttps,
     is_voter: ensemble.isVoter,
     has_vote: hasVote,
+    is_suspended: lacksVote(ensemble),
     has_data: hasData,
     history_id: historyId > 0 ? historyId.toString(16) : null,
     start_id: facts.recovery?.startId ?? null,

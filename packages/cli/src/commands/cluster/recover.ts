@@ -190,7 +190,11 @@ const absentError = (ids: readonly number[], failures: readonly string[]): Error
 
 function planText(members: readonly Member[], { source, restore }: Plan, without: readonly number[]): string[] {
   const step = (one: Member): string =>
-    one.hasVote ? 'has a vote' : restore.includes(one) ? 'restore its vote' : 'will synchronize with the leader';
+    one.hasVote && one.isVoter
+      ? 'has a vote'
+      : restore.includes(one)
+        ? 'restore its vote'
+        : 'will synchronize with the leader';
   const extent = ({ zxid }: Member): string => (zxid === 0 ? 'no transactions' : `history up to ${formatZxid(zxid)}`);
   const losses = [
     source.zxid === 0 ? 'ALL DATA: restore a backup instead' : `any transaction after ${formatZxid(source.zxid)}`,
