@@ -14,6 +14,7 @@ import { nameOf } from '../base/addresses.ts';
 import { interesting } from '../plan/plan.ts';
 import type { Due, FaultKind } from '../plan/plan.ts';
 import type { Random } from '../base/random.ts';
+import { tearBatch } from './torn-batch.ts';
 import { corruptRecord } from './log-corruption.ts';
 import type { SyncFailure } from '../disk/sim-file.ts';
 
@@ -117,6 +118,7 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     return `${node.name} loses its power`;
   },
   crashPoint: crashPoint('power'),
+  tornBatch: ({ cluster, node, random }) => tearBatch(cluster, node, random),
   killPoint: crashPoint('kill'),
   allDown: ({ cluster, random }) => {
     for (const node of random.shuffle([...cluster.nodes.values()].filter(({ state }) => state === 'up'))) {

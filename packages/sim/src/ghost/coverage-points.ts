@@ -113,6 +113,7 @@ export const marks = [
   'a client is served read-only',
   'a synchronization cancels a snapshot',
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
+  'fault tornBatch',
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
   // Coverage points for the operator's procedures.

@@ -10,6 +10,7 @@ export type FaultKind =
   | (
       | 'kill'
       | 'power'
+      | 'tornBatch'
       | 'crashPoint'
       | 'killPoint'
       | 'allDown'
@@ -65,6 +66,7 @@ const faultGroups: readonly Group[] = [
   // Crashes and I/O errors, triggered while a learner synchronizes with its leader.
   { name: 'edge', kinds: ['crashPoint', 'killPoint', 'ioError'], runs: 40, most: 3, at: learning },
   { name: 'net', kinds: ['cut', 'oneWay', 'isolate', 'isolate', 'reset', 'stall', 'hold'], runs: 85, most: 5 },
+  { name: 'torn', kinds: ['tornBatch'], runs: 8, most: 2, least: 1, isLate: true },
   { name: 'narrow', kinds: ['narrow'], runs: 10, most: 2 },
   { name: 'port', kinds: ['blockPort'], runs: 10, most: 2, least: 1 },
   { name: 'disk', kinds: ['syncFails', 'ioError', 'full', 'stuckDisk'], runs: 35, most: 3 },
