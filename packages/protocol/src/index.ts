@@ -114,6 +114,8 @@ export {
   writeNotification,
 } from './quorum/notification.ts';
 export type { Ballot, ElectionState, HistorySummary, InitialMessage, Notification } from './quorum/notification.ts';
+export { hasRunoffMark, readRunoffReport, writeRunoffMark, writeRunoffReport } from './quorum/runoff-report.ts';
+export type { RunoffReport } from './quorum/runoff-report.ts';
 export { formatHostPort } from './quorum/host-port.ts';
 export type { HostPort } from './quorum/host-port.ts';
 export { EnsembleConfigError, formatMember, parseMember } from './quorum/member.ts';

@@ -33,6 +33,11 @@ export class JoinBackoff {
     return Math.max(this.#until, this.#suspendedUntil);
   }
 
+  /** True while this server stays out of elections, even if it is needed. */
+  isSuspended(now: number): boolean {
+    return now < this.#suspendedUntil;
+  }
+
   /** Resets the backoff once this server serves clients. */
   clear(): void {
     this.#count = 0;

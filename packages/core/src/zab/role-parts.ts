@@ -1,6 +1,7 @@
 // The parts of a member that its roles share. Each part of a role gets only those that it uses.
 
 import type { Divergence } from './divergence.ts';
+import type { Attempt } from './election/runoff.ts';
 import type { HistoryIdentity } from './history-identity.ts';
 import type { MemberState } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
@@ -23,4 +24,6 @@ export interface RoleParts {
 export interface Roles {
   leader(parts: RoleParts): Role;
   learner(parts: RoleParts, leader: number, kind: 'following' | 'observing'): Role;
+  /** Without it, the member takes no part in runoffs. */
+  readonly stageOf?: (role: Role) => Attempt['stage'];
 }

@@ -6,6 +6,7 @@ import { formatZxid } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleHost, EnsembleInput, PeerAddress } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
+import { stageOf } from './attempt-stage.ts';
 import { Configuration, newestConfigIn } from './configuration.ts';
 import { Divergence } from './divergence.ts';
 import type { Election } from './election/election.ts';
@@ -40,6 +41,7 @@ export interface ZabParts {
 export const ownRoles: Roles = {
   leader: (parts) => new Leader(parts),
   learner: (parts, leader, kind) => new Learner(parts, leader, kind),
+  stageOf,
 };
 
 export type ZabState = 'looking' | Role['kind'] | 'leaving';
@@ -97,6 +99,9 @@ export class ZabNode implements RoleOwner {
       ...this.#parts,
       host,
       random,
+      roles,
+      role: () => this.#role,
+      backoff: this.#backoff,
       nextDial: () => ++this.#dials,
       received: (from, notification) => this.#receiveNotification(from, notification),
       decided: (vote) => this.#elected(vote),
@@ -254,10 +259,6 @@ export class ZabNode implements RoleOwner {
     if (notification.state === 'looking' && this.local.quorums.isVoter(from)) this.#backoff.cutShort();
     if (isLooking && this.#parts.divergence.received(from, notification)) this.election.look(this.local.now);
     this.election.receive(from, notification, this.local.now);
-  }
-
-  didNotLead(sid: number, wasReached: boolean, costMs: number): void {
-    this.election.didNotLead(sid, wasReached, costMs, this.local.now);
   }
 
   // Changes of the ensemble configuration.

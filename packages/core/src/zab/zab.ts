@@ -212,9 +212,7 @@ export interface RoleOwner {
   leave(reason: string, designated?: number, level?: 'info' | 'warn'): void;
   /** Ends the role like `leave`, then waits `backoffMs` before rejoining, unless another voter is LOOKING. */
   leaveFor(backoffMs: number, reason: string): void;
-  /** Reports that the elected leader was unreachable, or never sent UPTODATE. */
-  didNotLead(sid: number, wasReached: boolean, costMs: number): void;
-  readonly election: Pick<Election, 'lookedAt' | 'hasJoinedOthers'>;
+  readonly election: Pick<Election, 'lookedAt' | 'hasJoinedOthers' | 'didNotLead'>;
 }
 
 /** A leader, follower or observer, until it looks for a leader again. */

@@ -48,7 +48,10 @@ export const ensembleSettings = {
       'Source addresses allowed on the quorum and election ports, with or without authentication: `members` (only the ' +
         'configured members), a list of additional IP addresses and subnets, or `any`. List any member whose source ' +
         'address differs from the one its host name resolves to. Not in Apache.',
-      { fallbackText: 'members; any with reconfigEnabled=true, because joining servers are not configured yet' },
+      {
+        fallbackText:
+          'members, also those that only another voter lists; any with reconfigEnabled=true, because joining servers are not configured yet',
+      },
     ),
   ),
   multiAddressEnabled: ensemble(

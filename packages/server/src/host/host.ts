@@ -157,6 +157,7 @@ export class EngineHost {
       member === undefined
         ? new Replica(options, this.#shell, restored.state, restored.replayed, this.#key)
         : new Member(options, member.ensemble, this.#shell, restored);
+    member?.network.known.setAnnounced(() => this.engine.zab?.election.edited.hosts ?? []);
   }
 
   /** Starts the clock. Call it once clients can connect, so that a slow startup does not expire their sessions. */

@@ -141,7 +141,7 @@ export function memberParts(
       tls: memberTls && { ...memberTls, dials: config.sslQuorum, isUnified: config.quorumPortUnification },
       logins: memberLogins,
       // With reconfig, a joining server is not in any configuration yet, so its address is unknown.
-      known: new PeerAllowlist(config.quorumAllowedAddresses ?? (config.reconfigEnabled ? 'any' : [])),
+      known: new PeerAllowlist(config.quorumAllowedAddresses ?? (config.reconfigEnabled ? 'any' : undefined)),
     },
   };
 }

@@ -17,7 +17,7 @@ class Names {
     after: () => () => undefined,
   });
 
-  peers(allowed: 'any' | readonly string[], ...members: string[]): PeerAllowlist {
+  peers(allowed: 'any' | readonly string[] | undefined, ...members: string[]): PeerAllowlist {
     const peers = new PeerAllowlist(allowed, this.resolver, () => this.now);
     peers.setMembers(members);
     return peers;
@@ -36,6 +36,20 @@ describe('allowed peer addresses', () => {
       expect([address, await admitted(peers, address)]).toEqual([address, true]);
     for (const address of ['10.0.0.3', '127.0.0.1', '::1', 'fd00::4', '::ffff:10.0.0.3', 'fe80::1%eth0', ''])
       expect([address, await admitted(peers, address)]).toEqual([address, false]);
+  });
+
+  it('include the hosts that voters announce, unless the setting is explicit', async () => {
+    const names = new Names();
+    names.known.set('zk4', ['10.0.0.4']);
+    const announced = ['zk4'];
+    const [byDefault, explicit] = [names.peers(undefined, '10.0.0.1'), names.peers([], '10.0.0.1')];
+    for (const peers of [byDefault, explicit]) peers.setAnnounced(() => announced);
+    expect(await admitted(byDefault, '10.0.0.4')).toBe(true);
+    expect(await admitted(byDefault, '10.0.0.5')).toBe(false);
+    expect(await admitted(explicit, '10.0.0.4')).toBe(false);
+    expect([...byDefault.hosts], 'TLS and SASL trust only the local configuration').toEqual(['10.0.0.1']);
+    announced.pop();
+    expect(await admitted(byDefault, '10.0.0.4')).toBe(false);
   });
 
   it('are all of this machine when a member is reached over loopback', async () => {

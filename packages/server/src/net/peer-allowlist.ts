@@ -18,13 +18,21 @@ export class PeerAllowlist {
   readonly #resolver: NameResolver;
   readonly #now: () => number;
   #hosts: ReadonlySet<string> = new Set();
+  readonly #admitsAnnounced: boolean;
+  #announced: () => readonly string[] = () => [];
   readonly #answeredAt = new Map<string, number>();
   readonly #inFlight = new Set<string>();
   /** One callback per waiting connection, run after each DNS lookup. */
   readonly #checks = new Set<() => void>();
 
-  constructor(allowed: AllowedPeers, resolver = systemNames(process).resolver, now = (): number => performance.now()) {
-    this.#added = allowed === 'any' ? undefined : blockListOf(allowed);
+  /** Without an explicit `allowed`, the hosts that voters announce may connect too. */
+  constructor(
+    allowed: AllowedPeers | undefined,
+    resolver = systemNames(process).resolver,
+    now = (): number => performance.now(),
+  ) {
+    this.#added = allowed === 'any' ? undefined : blockListOf(allowed ?? []);
+    this.#admitsAnnounced = allowed === undefined;
     this.#resolver = resolver;
     this.#now = now;
   }
@@ -33,6 +41,18 @@ export class PeerAllowlist {
   setMembers(hosts: Iterable<string>): void {
     this.#hosts = new Set(hosts);
     this.#answeredAt.clear();
+  }
+
+  /**
+   * Sets the source of the hosts in other voters' edited zoo.cfg. A new member must synchronize before the leader is
+   * restarted, or it has no vote when it is needed. TLS and SASL do not use these hosts.
+   */
+  setAnnounced(hosts: () => readonly string[]): void {
+    if (this.#admitsAnnounced) this.#announced = hosts;
+  }
+
+  get #allHosts(): string[] {
+    return [...this.#hosts, ...this.#announced()];
   }
 
   /** Checks an address against the allowlist. Undefined while DNS lookups are pending: await `resolved` then. */
@@ -63,7 +83,7 @@ export class PeerAllowlist {
 
   /** Resolves the members' host names independently, so that a slow one delays no other. */
   refresh(): void {
-    for (const host of this.#hosts) {
+    for (const host of this.#allHosts) {
       const age = this.#now() - (this.#answeredAt.get(host) ?? -Infinity);
       if (isIP(host) !== 0 || this.#inFlight.has(host) || age < lookupPauseMs) continue;
       this.#inFlight.add(host);
@@ -77,7 +97,7 @@ export class PeerAllowlist {
 
   #isMember(address: string): boolean {
     return matchesSource(
-      [...this.#hosts].flatMap((host) => (isIP(host) === 0 ? this.#resolver.lastKnown(host) : [host])),
+      this.#allHosts.flatMap((host) => (isIP(host) === 0 ? this.#resolver.lastKnown(host) : [host])),
       address,
     );
   }

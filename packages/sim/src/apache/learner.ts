@@ -25,7 +25,6 @@ export class ApacheLearner implements Role {
   readonly kind: 'following' | 'observing';
   readonly #parts: Parts;
   readonly #leader: number;
-  readonly #since: number;
   #dial = -1;
   #connection: number | undefined;
   /** Set once the connection to the leader is open. */
@@ -42,8 +41,7 @@ export class ApacheLearner implements Role {
     this.#parts = parts;
     this.#leader = leader;
     this.kind = kind;
-    this.#since = parts.local.now;
-    this.deadline = this.#since + parts.local.options.initLimitMs;
+    this.deadline = parts.local.now + parts.local.options.initLimitMs;
   }
 
   get isServing(): boolean {
@@ -234,9 +232,9 @@ export class ApacheLearner implements Role {
   }
 
   end(): void {
-    const { local, disk, node } = this.#parts;
+    const { disk, node } = this.#parts;
     const wasReached = this.#connection !== undefined;
     if (wasReached) this.#line.close(disk.durable);
-    if (!this.isServing) node.didNotLead(this.#leader, wasReached, local.now - this.#since);
+    if (!this.isServing) node.election.didNotLead(this.#leader, wasReached);
   }
 }

@@ -14,7 +14,10 @@ import { digestOf, superUserId } from './credentials.ts';
 
 /** Server settings that a scenario may override; the others come from knobs or are fixed. */
 export type MemberSettings = Partial<
-  Pick<EnsembleOptions, 'readOnlyEnabled' | 'forceSnapshotSync' | 'reconfigEnabled'>
+  Pick<
+    EnsembleOptions,
+    'readOnlyEnabled' | 'forceSnapshotSync' | 'reconfigEnabled' | `election${'Min' | 'Max' | 'Finalize'}Ms`
+  >
 >;
 
 export const memberKindWith = (settings: MemberSettings): MachineKind => ({

@@ -9,13 +9,14 @@ import {
   packetTypes,
   parseInitialMessage,
   readNotification,
+  readRunoffReport,
 } from '@corral/protocol';
 import type { Notification, PacketName, QuorumPacket } from '@corral/protocol';
 import { concat } from '../base/allocate.ts';
 
 /** The type of the message at bytes [start, end) of the stream. */
 export interface Seen {
-  readonly name: PacketName | 'notification' | 'greeting' | 'stream' | 'unknown';
+  readonly name: PacketName | 'notification' | 'runoff' | 'greeting' | 'stream' | 'unknown';
   readonly start: number;
   readonly end: number;
 }
@@ -134,9 +135,10 @@ export class ElectionTap implements Tap {
     for (;;) {
       const end = notificationEnd(all, at, all.length);
       if (end === undefined) return at;
-      const notification = readNotification(all.subarray(at + 4, end));
-      this.seen.push({ name: 'notification', start: this.#at + at, end: this.#at + end });
-      this.#events.notification(notification, this.#at + end);
+      const message = all.subarray(at + 4, end);
+      const notification = readRunoffReport(message) === undefined ? readNotification(message) : undefined;
+      this.seen.push({ name: notification ? 'notification' : 'runoff', start: this.#at + at, end: this.#at + end });
+      if (notification !== undefined) this.#events.notification(notification, this.#at + end);
       at = end;
     }
   }

@@ -1,10 +1,11 @@
-// Invariant 44: once faults stop, a majority of intact servers serves within a bound. The minority stays down, or cut off from
-// all or all but one of the others. Clients of the majority must get a write or a sync through.
+// Invariant 44: once faults stop, a majority of intact servers serves within a bound. The minority stays down, or keeps only
+// some of its links. Clients of the majority must get a write or a sync through.
 
 import { isQuorumOf, votersIn } from '../ghost/ghost.ts';
 import type { ServerView } from '../ghost/ghost.ts';
 import type { ClientOp, SimClient } from '../clients/clients.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { watchElectionTime } from './election-time.ts';
 import type { Workload } from './workload.ts';
 import type { Random } from '../base/random.ts';
 
@@ -12,7 +13,6 @@ import type { Random } from '../base/random.ts';
 const waitMsMax = 60_000;
 
 export function checkQuorumServes(cluster: Cluster, random: Random, workload: Workload): void {
-  const { network } = cluster;
   const { ghost } = cluster.auditor;
   const everyone = [...cluster.nodes.keys()];
   const { config, pendingConfigs } = ghost;
@@ -23,20 +23,15 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
   if (core.length === 0) return;
   cluster.note(`only servers ${core.join(', ')} are healthy from here on`);
   cluster.heal();
-  const staysDown = random.chance(80);
+  const hasRunoff = core.every((sid) => !ghost.apache.has(sid));
+  const staysDown = random.chance(70);
   for (const sid of everyone.filter((each) => !core.includes(each))) {
     if (staysDown) {
       ghost.mark('a majority alone is enough while the minority is down');
       cluster.node(sid).kill();
       continue;
     }
-    const bridge = random.chance(60) ? random.pick(core) : undefined;
-    ghost.mark(bridge === undefined ? 'a majority alone is enough' : 'a majority alone is enough beside a bridge');
-    for (const other of core) {
-      if (other === bridge) continue;
-      network.cut(sid, other);
-      network.cut(other, sid);
-    }
+    impair(cluster, random, sid, core, hasRunoff);
   }
   const isLeaving = ({ isStopped, plan }: SimClient): boolean => isStopped || plan.some(({ kind }) => kind === 'close');
   if (workload.everyClient.every(isLeaving)) workload.addClient(workload.clients.length + 1, core);
@@ -48,8 +43,32 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
   // Half of the runs probe with a sync instead of a write, so that the minority can later rejoin by TRUNC. After a
   // write in the new epoch, it would not get one.
   const op: ClientOp = random.chance(50) ? { kind: 'set', path: '/a', value: 'core' } : { kind: 'sync', path: '/a' };
+  // A voter that has missed a reconfiguration first has to learn of it, which the bound does not cover.
+  const endWatch = hasRunoff && cluster.knobs.reconfigs === 0 ? watchElectionTime(cluster, core) : undefined;
   waitForService(cluster, core, clients, isCore, op);
+  endWatch?.();
   for (const client of clients) client.servers = everyone;
+}
+
+/** Breaks links of a server outside the majority. Without a runoff, the election only copes with a clean cut. */
+function impair(
+  { network, auditor }: Cluster,
+  random: Random,
+  sid: number,
+  core: readonly number[],
+  hasRunoff: boolean,
+): void {
+  const how = hasRunoff ? random.pick(['cut', 'bridge', 'bridge', 'oneWay', 'quorum', 'election'] as const) : 'cut';
+  if (how === 'quorum' || how === 'election') return network.block(sid, how);
+  const bridge = how === 'bridge' ? random.pick(core) : undefined;
+  auditor.ghost.mark(
+    bridge === undefined ? 'a majority alone is enough' : 'a majority alone is enough beside a bridge',
+  );
+  for (const other of core) {
+    if (other === bridge) continue;
+    if (how !== 'oneWay' || random.chance(50)) network.cut(sid, other);
+    if (how !== 'oneWay' || random.chance(50)) network.cut(other, sid);
+  }
 }
 
 /**

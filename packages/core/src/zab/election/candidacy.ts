@@ -6,11 +6,8 @@ import type { Ballot } from '@corral/protocol';
 import type { ElectionOptions, HistoryEnd } from './options.ts';
 import type { Vote } from './vote.ts';
 
-const beginning: HistoryEnd = { zxid: zxidZero, peerEpoch: 0 };
-
 export class Candidacy {
   readonly #o: ElectionOptions;
-  #isNewEnsemble = false;
   #end: HistoryEnd | undefined;
   #canLead = false;
   /** True if this server's vote counts toward a quorum. */
@@ -24,21 +21,14 @@ export class Candidacy {
   renew(): void {
     const { sid, ownVote } = this.#o;
     const quorums = this.#o.quorums();
-    this.#end = ownVote() ?? (this.#isNewEnsemble ? beginning : undefined);
-    const isKnown = this.#end !== undefined && this.#end.zxid !== zxidNone;
-    this.isCounted = isKnown && quorums.isVoter(sid);
-    this.#canLead = isKnown && quorums.committed.isVoter(sid);
-  }
-
-  /** Lets an empty server vote and lead in a new ensemble, where no data can be lost. */
-  startNewEnsemble(): void {
-    this.#isNewEnsemble = true;
-    this.#end = beginning;
-    this.isCounted = this.#canLead = true;
+    this.#end = ownVote();
+    const hasVote = this.#end !== undefined && this.#end.zxid !== zxidNone;
+    this.isCounted = hasVote && quorums.isVoter(sid);
+    this.#canLead = hasVote && quorums.committed.isVoter(sid);
   }
 
   /** True if this server is configured as a voter, but abstains because it may have lost data. */
-  get isUnknown(): boolean {
+  get abstains(): boolean {
     return !this.isCounted && this.#o.quorums().isVoter(this.#o.sid);
   }
 
@@ -60,7 +50,7 @@ export class Candidacy {
   /** A notification that asks for the leader without casting a vote. */
   question(round: number): Ballot {
     const { sid, peerType } = this.#o;
-    if (this.isUnknown)
+    if (this.abstains)
       return { state: 'looking', leader: sid, zxid: zxidNone, round, peerEpoch: this.#end?.peerEpoch ?? 0 };
     const role = this.#o.quorums().member(sid)?.role ?? peerType;
     const reach = role === 'observer' ? undefined : this.#end;

@@ -47,6 +47,8 @@ export class Connection {
   /** The peer's id. Undefined on an accepted connection until its initial message arrives. */
   sid: number | undefined;
   hasReceived = false;
+  /** Whether the peer reads runoff reports; undefined until its first notification. */
+  knowsRunoff: boolean | undefined;
   /** Deadline for a reply to this server's LOOKING notification; Infinity if none is awaited. */
   answerBy = Infinity;
   /** End of a pause imposed by the rate limit; Infinity if not paused. */

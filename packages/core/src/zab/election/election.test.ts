@@ -298,31 +298,9 @@ test('a voter with damaged data is not empty', () => {
   expect(state.newEnsembles).toBe(0);
 });
 
-test('indirectly known candidates are ignored after two unreachable winners', () => {
-  const { election, take } = open({ sid: 1, config: configOf(5) });
-  election.didNotLead(5, false, 0, 0);
-  election.look(4000);
-  take();
-  election.receive(4, looks(5), 4000);
-  expect(take()).toHaveLength(4);
-  election.didNotLead(5, false, 0, 4000);
-  election.look(10_000);
-  take();
-  election.receive(4, looks(5, 100, 2), 10_000);
-  expect(take()).toEqual([]);
-  election.receive(5, looks(5, 100, 2), 10_000);
-  expect(take()[0]).toBe('2: looking 5/100 2');
-  election.settled('following', 5);
-  election.established(2);
-  election.look(11_000);
-  take();
-  election.receive(4, looks(5, 100, 3), 11_000);
-  expect(take()[0]).toBe('2: looking 5/100 3');
-});
-
-test('a winner that sends votes but is unreachable gets no vote during its backoff', () => {
+test('a winner that sends votes but is unreachable gets no vote while another can win', () => {
   const { election, take, decided } = open({ sid: 1 });
-  election.didNotLead(3, false, 0, 0);
+  election.didNotLead(3, false);
   election.look(0);
   take();
   election.receive(3, looks(3, 900), 10);
@@ -331,27 +309,28 @@ test('a winner that sends votes but is unreachable gets no vote during its backo
   expect(take()).toEqual(['2: looking 2/100 1', '3: looking 2/100 1']);
   election.tick(220);
   expect(decided).toMatchObject([{ leader: 2 }]);
-  // The backoff is bounded, because it may be the only server that can lead.
+  // The exclusion ends, because it may be the only server that can lead.
   election.look(1000);
   take();
-  election.receive(3, looks(3, 900, 2), 3000);
-  expect(take()[0]).toBe('2: looking 3/900 2');
+  election.receive(3, looks(3, 900, 2), 1000);
+  election.tick(3000);
+  expect(take(), 'Apache repeats its vote only in a new round').toContain('3: looking 1/100 3');
+  election.receive(3, looks(3, 900, 3), 3000);
+  expect(take()[0]).toBe('2: looking 3/900 3');
 });
 
 test('a winner that did not lead twice is passed over for a while, so that a majority can do without it', () => {
   const { election, take } = open({ sid: 4, config: configOf(5) });
-  election.didNotLead(5, true, 0, 0);
+  election.didNotLead(5, true);
   election.look(0);
   take();
   election.receive(5, looks(5), 0);
   expect(take()[0]).toBe('1: looking 5/100 1');
-  election.didNotLead(5, true, 0, 0);
+  election.didNotLead(5, true);
   election.look(1);
   take();
   election.receive(5, looks(5, 100, 2), 1);
   expect(take().filter((line) => line.includes('looking 5/'))).toEqual([]);
-  election.receive(5, looks(5, 100, 2), 1 + 60_000);
-  expect(take()[0]).toBe('1: looking 5/100 2');
 });
 
 test('a server that leads again and again without this one is passed over too', () => {

@@ -3,11 +3,12 @@
 // rounds do not count. The result is only a hint: discovery verifies it, so a wrong one costs only time.
 //
 // poll.ts runs one election. Outside of elections, this class answers LOOKING servers with the vote for the current
-// leader. Connections are in mesh.ts.
+// leader. Connections are in mesh.ts, and the fallback for partial partitions is in runoff.ts.
 
 import { ballotNone, sameMembers, zxidNone } from '@corral/protocol';
 import type { Notification } from '@corral/protocol';
 import { Candidacy } from './candidacy.ts';
+import { EditedConfigs } from './edited-configs.ts';
 import { FailedCandidates } from './failed-candidates.ts';
 import { ReceivedConfigs } from './received-configs.ts';
 import type { Proof } from './received-configs.ts';
@@ -17,10 +18,10 @@ import type { ElectionOptions } from './options.ts';
 import { Poll } from './poll.ts';
 import type { ElectionMemory } from './poll.ts';
 import { VoteValidator, roundMax } from './vote-validation.ts';
-import { SplitVote } from './split-vote.ts';
 import type { Vote } from './vote.ts';
 
 export class Election {
+  readonly edited: EditedConfigs;
   readonly #o: ElectionOptions;
   readonly #configs: ReceivedConfigs;
   readonly #memory: ElectionMemory;
@@ -28,11 +29,13 @@ export class Election {
   /** Time of each member's last LOOKING notification, received while this server had a leader. */
   readonly #lookedAt = new Map<number, number>();
   #isLooking = false;
+  #isDesignated = false;
   /** The current or most recent election. */
   #poll: Poll;
 
   constructor(options: ElectionOptions) {
     this.#o = options;
+    this.edited = new EditedConfigs(options);
     const { sid, quorums } = options;
     const validator = new VoteValidator(quorums, (message) => options.note('warn', message));
     this.#memory = {
@@ -40,7 +43,7 @@ export class Election {
       emptyVoters: new EmptyVoters(quorums().committed.voters),
       failed: new FailedCandidates(),
       validator,
-      split: new SplitVote(sid, quorums),
+      edited: this.edited,
       wasEstablished: false,
       elections: 0,
     };
@@ -85,6 +88,7 @@ export class Election {
     this.#leader.lost();
     this.#configs.clear();
     this.#poll = new Poll(this.#o, this.#memory, Math.min(this.round + 1, roundMax));
+    this.#o.roleChanged?.();
     this.#poll.begin(now);
     this.#conclude();
   }
@@ -95,22 +99,41 @@ export class Election {
     if (decision === undefined) return;
     const { leader, zxid, round, peerEpoch } = decision;
     const vote = { leader, zxid, round, peerEpoch };
-    this.#stopLooking();
+    this.#isLooking = false;
     const state = leader === this.#o.sid ? 'leading' : this.#memory.candidacy.isCounted ? 'following' : 'observing';
     this.#leader.found(state, vote);
     for (const voter of this.#poll.unawareVoters) this.#answer(voter);
     this.#o.decided(vote);
   }
 
-  #stopLooking(): void {
-    this.#isLooking = false;
-    this.#memory.split.clear();
+  /** Ends the current election with the winner of a runoff. */
+  decide(winner: Omit<Vote, 'round'>): void {
+    if (!this.#isLooking) return;
+    this.#poll.decision = { ...winner, round: this.round };
+    this.#conclude();
+  }
+
+  /** A view of this server's eligibility that can be renewed without affecting the current election. */
+  newCandidacy(): Candidacy {
+    return new Candidacy(this.#o);
+  }
+
+  /** The leader of this server's current role. */
+  get leader(): number | undefined {
+    return this.#leader.ballot?.leader;
+  }
+
+  /** True if the current leader was named by a handover or reconfiguration. */
+  get isDesignated(): boolean {
+    return this.#isDesignated;
   }
 
   /** Records the role entered, under the elected leader or one designated by a handover or reconfiguration. */
   settled(state: 'leading' | 'following' | 'observing', leader: number): void {
-    this.#stopLooking();
+    this.#isLooking = false;
+    this.#isDesignated = this.#leader.voteFor(leader) === undefined;
     this.#leader.found(state, this.#leader.voteFor(leader) ?? this.#designated(leader));
+    this.#o.roleChanged?.();
   }
 
   #designated(leader: number): Vote {
@@ -124,19 +147,20 @@ export class Election {
     this.#memory.wasEstablished = true;
     this.#memory.elections = 0;
     this.#memory.failed.clear();
+    this.edited.established();
+    this.#o.roleChanged?.();
     for (const sid of askers) this.#answer(sid);
   }
 
   /** Stops advertising the leader, between the end of a role and the next election. */
   left(): void {
     this.#leader.lost();
+    this.#o.roleChanged?.();
   }
 
   /** Penalizes an elected server that was unreachable, or was reached but never established an epoch. */
-  didNotLead(sid: number, wasReached: boolean, costMs: number, now: number): void {
-    const { failed } = this.#memory;
-    if (wasReached) failed.unused(sid, costMs, now);
-    else failed.unreachable(sid, costMs, now);
+  didNotLead(sid: number, wasReached: boolean): void {
+    this.#memory.failed.add(sid, wasReached);
   }
 
   /** Sends the current vote to a newly connected voter. */
@@ -163,6 +187,7 @@ export class Election {
       this.#lookedAt.set(from, now);
     if (!this.#o.quorums().isVoter(from)) return this.#receiveFromNonVoter(from, now);
     this.#memory.emptyVoters.received(from, notification);
+    this.edited.received(from, notification);
     if (this.#isLooking) {
       this.#poll.receive(from, notification, now);
       return this.#conclude();

@@ -9,11 +9,14 @@ import { Census } from './census.ts';
 import { Election } from './election.ts';
 import { Guards } from './guards.ts';
 import type { Progress } from './guards.ts';
+import { runoffOf } from './member-runoff.ts';
+import type { RunoffParts } from './member-runoff.ts';
 import { ElectionMesh } from './mesh.ts';
 import type { HistoryEnd, OwnNotification } from './options.ts';
+import type { Runoff } from './runoff.ts';
 import type { Vote } from './vote.ts';
 
-export interface ElectorOptions extends Pick<RoleParts, 'local' | 'app' | 'disk' | 'node'> {
+export interface ElectorOptions extends RunoffParts, Pick<RoleParts, 'app'> {
   readonly host: EnsembleHost;
   /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
@@ -34,6 +37,7 @@ export class Elector {
   readonly #o: ElectorOptions;
   readonly #local: MemberState;
   readonly #census: Census;
+  readonly #runoff: Runoff | undefined;
   /** The first zxid that a voter announced while this server had no data. */
   #seen: Zxid | undefined;
   #hasElectedEmpty = false;
@@ -46,18 +50,6 @@ export class Elector {
     this.#o = options;
     this.#local = local;
     this.#census = new Census(local, app);
-    this.mesh = new ElectionMesh({
-      sid,
-      quorums,
-      note,
-      nextDial,
-      dial: (dial, addresses) => host.dial(dial, 'election', addresses),
-      isLooking: () => this.election.isLooking,
-      connected: (other, now) => this.election.connected(other, now),
-      durable: () => disk.durable,
-      message: (from, notification) => this.#receive(from, notification),
-      random,
-    });
     this.election = new Election({
       sid,
       quorums,
@@ -75,8 +67,23 @@ export class Elector {
         decided(vote);
       },
       newEnsemble: () => local.vote.restore('newEnsemble'),
+      roleChanged: () => this.#runoff?.roleChanged(local.now),
       proof: (other) => this.mesh.proofOf(other),
       newerConfig,
+    });
+    this.#runoff = runoffOf(options, this.election, () => this.mesh);
+    this.mesh = new ElectionMesh({
+      sid,
+      quorums,
+      note,
+      nextDial,
+      dial: (dial, addresses) => host.dial(dial, 'election', addresses),
+      isLooking: () => this.election.isLooking,
+      connected: (other, now) => this.election.connected(other, now),
+      durable: () => disk.durable,
+      message: (from, notification) => this.#receive(from, notification),
+      runoff: this.#runoff,
+      random,
     });
     this.guards = new Guards({
       local,
@@ -95,6 +102,8 @@ export class Elector {
   }
 
   #receive(from: number, notification: Notification): void {
+    // A runoff that has just ended a role must begin the next one before a notification revives the old one.
+    this.#runoff?.tick(this.#local.now);
     this.guards.received(from, notification);
     this.#census.received(from, notification);
     const isFirstData = this.#noticeData(from, notification);
@@ -135,12 +144,13 @@ export class Elector {
   tick(): void {
     this.election.tick(this.#local.now);
     this.mesh.tick(this.#local.now);
+    this.#runoff?.tick(this.#local.now);
     this.guards.tick();
   }
 
   /** Time of the next timeout of the election or its connections. */
   get deadline(): number {
-    return Math.min(this.election.deadline, this.mesh.deadline);
+    return Math.min(this.election.deadline, this.mesh.deadline, this.#runoff?.deadline ?? Infinity);
   }
 }
 

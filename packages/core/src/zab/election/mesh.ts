@@ -9,11 +9,15 @@ import {
   JuteWriter,
   ProtocolError,
   formatHostPort,
+  hasRunoffMark,
   readNotification,
+  readRunoffReport,
   writeInitialMessage,
   writeNotification,
+  writeRunoffMark,
+  writeRunoffReport,
 } from '@corral/protocol';
-import type { InitialMessage, Notification } from '@corral/protocol';
+import type { InitialMessage, Notification, RunoffReport } from '@corral/protocol';
 import type { DiskOp, EnsembleNote, PeerLink } from '../../contract/effects.ts';
 import { LogThrottle, hostOf } from './port-warnings.ts';
 import { Connection, meshLimits } from './connection.ts';
@@ -21,10 +25,13 @@ import type { OwnNotification } from './options.ts';
 import type { Proof } from './received-configs.ts';
 import { Peers, electionAddresses } from './peers.ts';
 import type { DialOptions, Peer } from './peers.ts';
+import type { Runoff } from './runoff.ts';
 
 export interface ElectionMeshOptions extends DialOptions {
   readonly sid: number;
   readonly message: (from: number, notification: Notification) => void;
+  /** Undefined if this server takes no part in runoffs. */
+  readonly runoff?: Pick<Runoff, 'receive' | 'disconnected'> | undefined;
   /** True during an election, when peers are expected to reply. */
   readonly isLooking: () => boolean;
   /** Called for each new connection, to send the current vote. */
@@ -83,23 +90,30 @@ export class ElectionMesh {
   send(to: number, notification: OwnNotification, now: number): void {
     const connection = this.#peers.get(to)?.connection;
     if (connection === undefined) return;
+    if (notification.state === 'looking' && connection.answerBy === Infinity)
+      connection.answerBy = now + this.#peers.get(to)!.answerMs;
+    this.#write(connection, notificationOf(notification, this.#o.runoff !== undefined), now);
+  }
+
+  /** Whether a peer reads runoff reports; undefined until it is connected and has sent a notification. */
+  knowsRunoff(sid: number): boolean | undefined {
+    return this.#peers.get(sid)?.connection?.knowsRunoff;
+  }
+
+  sendReport(to: number, report: RunoffReport, now: number): void {
+    const connection = this.#peers.get(to)?.connection;
+    if (connection?.knowsRunoff === true) this.#write(connection, reportOf(report), now);
+  }
+
+  #write(connection: Connection, bytes: Uint8Array, now: number): void {
     this.#now = now;
-    const { link } = connection;
+    const { link, sid } = connection;
     if (link.backlog > meshLimits.backlogMax) {
-      this.#o.note(
-        'warn',
-        `closed the election connection to server ${to}: over ${meshLimits.backlogMax} bytes unread`,
-        { backlog: link.backlog },
-      );
+      const message = `closed the election connection to server ${sid!}: over ${meshLimits.backlogMax} bytes unread`;
+      this.#o.note('warn', message, { backlog: link.backlog });
       this.#drop(connection);
       this.#retry(connection);
-      return this.#setDeadline();
-    }
-    const out = new JuteWriter(64 + notification.config.length);
-    writeNotification(out, notification);
-    link.send(out.view(), this.#durable);
-    if (notification.state !== 'looking' || connection.answerBy !== Infinity) return;
-    connection.answerBy = now + this.#peers.get(to)!.answerMs;
+    } else link.send(bytes, this.#durable);
     this.#setDeadline();
   }
 
@@ -186,7 +200,7 @@ export class ElectionMesh {
     peer.reachedAt = this.#now;
     // Drop the connection just dialed if the peer has connected to this server in the meantime.
     if (peer.connection !== undefined) return connection.link.close();
-    this.#sendHandshake(connection.link);
+    connection.link.send(handshakeOf(this.#o), this.#durable);
     if (peer.sid > this.#o.sid) {
       connection.link.close();
       return this.#peers.retry(peer, this.#now);
@@ -199,15 +213,6 @@ export class ElectionMesh {
     const peer = sid === undefined ? undefined : this.#peers.get(sid);
     if (peer !== undefined && peer.connection === undefined && peer.dial === undefined)
       this.#peers.retry(peer, this.#now);
-  }
-
-  #sendHandshake(link: PeerLink): void {
-    const { sid } = this.#o;
-    // A non-member has no address. Receivers ignore this placeholder.
-    const addresses = electionAddresses(this.#o.quorums(), sid) ?? [{ host: '0.0.0.0', port: 0 }];
-    const out = new JuteWriter(64);
-    writeInitialMessage(out, { form: addresses.length > 1 ? 'v2' : 'v1', sid, addresses });
-    link.send(out.view(), this.#durable);
   }
 
   #receiveHandshake(connection: Connection, { sid, addresses }: InitialMessage): void {
@@ -291,17 +296,20 @@ export class ElectionMesh {
   }
 
   /** A malformed message is dropped, and the connection stays open. */
-  #readMessage({ link, sid }: Connection, bytes: Uint8Array): void {
-    let notification: Notification;
+  #readMessage(connection: Connection, bytes: Uint8Array): void {
+    const { link, sid } = connection;
+    let message: Notification | RunoffReport;
     try {
-      notification = readNotification(bytes);
+      message = readRunoffReport(bytes) ?? readNotification(bytes);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       return this.#warn(link, `(server ${sid!}) sent a notification that is dropped`, error.message);
     }
     const peer = this.#peers.get(sid!);
     if (peer !== undefined) peer.backoffMs = meshLimits.backoffMinMs;
-    this.#o.message(sid!, notification);
+    if ('standing' in message) return this.#o.runoff?.receive(sid!, message, this.#now);
+    connection.knowsRunoff = hasRunoffMark(bytes);
+    this.#o.message(sid!, message);
   }
 
   #drop(connection: Connection): void {
@@ -314,6 +322,7 @@ export class ElectionMesh {
     const peer = connection.sid === undefined ? undefined : this.#peers.get(connection.sid);
     if (peer?.connection !== connection) return;
     peer.connection = undefined;
+    this.#o.runoff?.disconnected(peer.sid, this.#now);
     this.#peers.forgetIfIdle(peer);
   }
 
@@ -331,4 +340,25 @@ export class ElectionMesh {
       deadline = Math.min(deadline, expiresAt, pausedUntil);
     this.deadline = deadline;
   }
+}
+
+function handshakeOf({ sid, quorums }: ElectionMeshOptions): Uint8Array {
+  // A non-member has no address. Receivers ignore this placeholder.
+  const addresses = electionAddresses(quorums(), sid) ?? [{ host: '0.0.0.0', port: 0 }];
+  const out = new JuteWriter(64);
+  writeInitialMessage(out, { form: addresses.length > 1 ? 'v2' : 'v1', sid, addresses });
+  return out.view();
+}
+
+function notificationOf(notification: OwnNotification, knowsRunoff: boolean): Uint8Array {
+  const out = new JuteWriter(64 + notification.config.length);
+  writeNotification(out, notification);
+  if (knowsRunoff) writeRunoffMark(out);
+  return out.view();
+}
+
+function reportOf(report: RunoffReport): Uint8Array {
+  const out = new JuteWriter(64);
+  writeRunoffReport(out, report);
+  return out.view();
 }

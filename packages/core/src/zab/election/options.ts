@@ -33,6 +33,8 @@ export interface ElectionOptions {
   readonly send: (to: number, notification: OwnNotification) => void;
   readonly isConnected: (sid: number) => boolean;
   readonly decided: (vote: Vote) => void;
+  /** Called when an election begins, and when a role begins, is established or ends. */
+  readonly roleChanged?: () => void;
   /** Rates the evidence that messages from `sid` come from that member. May test its address in the background. */
   readonly proof?: (sid: number) => Proof;
   /** Offers a newer configuration from a notification. Returns whether it was adopted. */

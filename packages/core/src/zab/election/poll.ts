@@ -4,22 +4,22 @@
 import { zxidNone } from '@corral/protocol';
 import type { Ballot, Notification } from '@corral/protocol';
 import type { Candidacy } from './candidacy.ts';
+import type { EditedConfigs } from './edited-configs.ts';
+import { exclusionMs } from './failed-candidates.ts';
 import type { FailedCandidates } from './failed-candidates.ts';
 import type { EmptyVoters } from './new-ensemble.ts';
 import type { ElectionOptions } from './options.ts';
 import { ResendTimer } from './resend-timer.ts';
 import { roundMax, sendersMax } from './vote-validation.ts';
 import type { VoteValidator } from './vote-validation.ts';
-import { splitMs } from './split-vote.ts';
-import type { SplitVote } from './split-vote.ts';
 import { VoteTally } from './vote-tally.ts';
 import { isBetter, isEqualVote } from './vote.ts';
 import type { ReceivedVote, Vote } from './vote.ts';
 
 /** Minimum interval between replies to a non-voter. */
 const answerPauseMs = 20;
-/** Longest wait for a candidate to report LEADING: time for two attempts to resolve a split vote. */
-const candidateTimeoutMs = 2.5 * splitMs;
+/** Interval between queries while a leader with other voters holds up the election. */
+const rivalPauseMs = 500;
 
 /** State that earlier elections leave to the next one. */
 export interface ElectionMemory {
@@ -27,7 +27,7 @@ export interface ElectionMemory {
   readonly emptyVoters: EmptyVoters;
   readonly failed: FailedCandidates;
   readonly validator: VoteValidator;
-  readonly split: SplitVote;
+  readonly edited: EditedConfigs;
   /** True if this server has had an established leader since startup, so its election connections already exist. */
   wasEstablished: boolean;
   /** Elections since the last established leader, including the current one. */
@@ -49,13 +49,15 @@ export class Poll {
   readonly #received: VoteTally;
   /** Votes of servers that have a leader, whatever the round. */
   readonly #outOfElection: VoteTally;
-  /** Servers that have taken part in this round and are connected to this one. */
-  readonly #participants = new Set<number>();
   /** Servers that claimed to lead without a visible quorum. One that is LOOKING again has failed to lead. */
   readonly #claimedLeaders = new Set<number>();
   readonly #answered = new Map<number, number>();
   readonly #resend: ResendTimer;
   #finalizeAt = Infinity;
+  /** Time at which failed candidates get votes again; Infinity until one is refused a vote. */
+  #readmitAt = Infinity;
+  /** The voter that held up the last attempt to finalize. */
+  #rival: number | undefined;
 
   constructor(options: ElectionOptions, memory: ElectionMemory, round: number) {
     this.#o = options;
@@ -77,12 +79,12 @@ export class Poll {
 
   /** Time of the election's next timeout, when `tick` must be called. */
   get deadline(): number {
-    return Math.min(this.#resend.at, this.#finalizeAt, this.#memory.split.at);
+    return Math.min(this.#resend.at, this.#finalizeAt, this.#readmitAt);
   }
 
   tick(now: number): void {
-    if (now >= this.#finalizeAt) return void (this.decision = this.#proposal!);
-    if (now >= this.#memory.split.at) this.#endSplit(now);
+    if (now >= this.#finalizeAt) return this.#finalize(now);
+    if (now >= this.#readmitAt) this.#readmit(now);
     if (now < this.#resend.at) return;
     this.#resend.backOff(now);
     this.#broadcast();
@@ -102,7 +104,7 @@ export class Poll {
   }
 
   #receiveLooking(from: number, notification: Notification, now: number): void {
-    const { candidacy, failed, validator, split } = this.#memory;
+    const { candidacy, failed, validator } = this.#memory;
     if (notification.zxid === zxidNone) {
       if (candidacy.isCounted && notification.round <= this.round) this.answer(from);
       return this.#tryNewEnsemble(now);
@@ -117,16 +119,15 @@ export class Poll {
     }
     const isNewRound = vote.round !== this.round;
     if (isNewRound) {
-      if (this.#claimedLeaders.delete(from)) failed.unused(from, 0, now);
+      if (this.#claimedLeaders.delete(from)) failed.add(from, true);
       this.round = vote.round;
       this.#startRound();
     }
-    this.#participants.add(from);
-    if (candidacy.isCounted) split.received(from, now);
     this.#received.add(from, vote);
     // A non-voter retries a failed candidate that a quorum votes for: the candidate may need it as a joining voter.
-    if (!candidacy.isCounted && this.#received.hasQuorum(vote)) failed.endBackoff(vote.leader, now);
-    if (this.#prefers(from, vote, now)) {
+    if (!candidacy.isCounted && this.#received.hasQuorum(vote)) failed.delete(vote.leader);
+    if (failed.excludes(vote.leader)) this.#readmitAt = Math.min(this.#readmitAt, now + exclusionMs);
+    if (this.#prefers(from, vote)) {
       const { leader, zxid, round, peerEpoch } = vote;
       this.#proposal = { leader, zxid, round, peerEpoch };
       this.#finalizeAt = Infinity;
@@ -148,8 +149,6 @@ export class Poll {
       this.#claimedLeaders.add(from);
       // Resend our vote soon: followers name their leader only when asked, and it may need this server for a quorum.
       this.#resend.resetBackoff(now);
-      if (this.#finalizeAt !== Infinity && this.#awaitsCandidate && this.#ownVoteEquals(vote))
-        return void (this.decision = this.#proposal);
     }
     const mayLead = candidacy.isCounted && vote.round === this.round;
     if (vote.round === this.round) {
@@ -157,9 +156,16 @@ export class Poll {
       if (this.#received.isLed(vote, this.#ownVoteEquals(vote), mayLead)) return this.#join(vote);
     }
     this.#outOfElection.add(from, vote);
-    if (!this.#outOfElection.isLed(vote, false, mayLead)) return;
+    if (!this.#outOfElection.isLed(vote, this.#completesQuorum(vote), mayLead)) return;
     if (vote.round >= 0 && validator.isPlausible(from, vote.round, this.round)) this.round = vote.round;
     this.#join(vote);
+  }
+
+  /** A leader with fewer voters in its zoo.cfg is established before it has a quorum of the local configuration. */
+  #completesQuorum(vote: ReceivedVote): boolean {
+    const { candidacy, edited } = this.#memory;
+    if (!candidacy.isCounted || vote.peerEpoch < (this.#o.ownVote()?.peerEpoch ?? 0)) return false;
+    return edited.hasOwnQuorum(vote.leader, this.#outOfElection.supporters(vote, false));
   }
 
   #join(vote: Vote): void {
@@ -173,23 +179,14 @@ export class Poll {
     return isCounted && own !== undefined && isEqualVote({ ...own, state: 'looking', version: 2 }, vote);
   }
 
-  /** A received vote is adopted if it is better, or equally recent while the current candidate is in backoff. */
-  #prefers(from: number, vote: Vote, now: number): boolean {
-    const { failed } = this.#memory;
-    const own = this.#proposal;
-    if (!this.#memory.candidacy.mayVoteFor(vote)) return false;
-    if (!this.#isEligible(vote.leader) || failed.isInBackoff(vote.leader, now)) return false;
-    const isGivenUp = own !== undefined && failed.isInBackoff(own.leader, now);
+  #prefers(from: number, vote: Vote): boolean {
+    const { candidacy, failed } = this.#memory;
+    if (!candidacy.mayVoteFor(vote)) return false;
+    if (vote.leader === this.#o.sid ? !candidacy.isCounted : failed.excludes(vote.leader)) return false;
     // Ignore that a candidate has weight 0 if another voter backs it: that voter must know a proposed configuration in
     // which the candidate has weight.
     const weight = from !== vote.leader && this.#o.quorums().isVoter(vote.leader) ? (): number => 1 : this.#weight;
-    return isBetter(vote, isGivenUp ? { ...own, leader: -1 } : own, weight);
-  }
-
-  #isEligible(leader: number): boolean {
-    const { candidacy, failed } = this.#memory;
-    if (leader === this.#o.sid) return candidacy.isCounted;
-    return failed.allowsIndirectVotes || this.#participants.has(leader);
+    return isBetter(vote, this.#proposal, weight);
   }
 
   readonly #weight = (sid: number): number => this.#o.quorums().weight(sid);
@@ -198,7 +195,6 @@ export class Poll {
 
   #startRound(): void {
     this.#received.clear();
-    this.#participants.clear();
     this.#finalizeAt = Infinity;
     this.#proposal = this.#memory.candidacy.vote(this.round);
   }
@@ -206,11 +202,11 @@ export class Poll {
   /** Lets this empty server vote if no voter has ever been in an ensemble, because then no data can be lost. */
   #tryNewEnsemble(now: number): void {
     const { candidacy, emptyVoters } = this.#memory;
-    if (!candidacy.isUnknown || candidacy.hasPast) return;
+    if (!candidacy.abstains || candidacy.hasPast) return;
     if (emptyVoters.missing(this.#o.quorums().voters, this.#o.sid).length > 0) return;
     this.#o.note('info', 'no voter has been in an ensemble before: starting a new ensemble');
     this.#o.newEnsemble?.();
-    candidacy.startNewEnsemble();
+    candidacy.renew();
     const own = candidacy.vote(this.round);
     if (own !== undefined && isBetter(own, this.#proposal, this.#weight)) this.#proposal = own;
     this.#broadcast();
@@ -225,20 +221,21 @@ export class Poll {
     const supporters = this.#received.supporters(vote, this.#memory.candidacy.isCounted);
     if (!this.#o.quorums().isQuorum(supporters)) this.#finalizeAt = Infinity;
     else if (this.#isUnanimous(vote, supporters)) this.decision = this.#proposal;
-    else if (this.#finalizeAt === Infinity) {
-      this.#finalizeAt = now + (this.#awaitsCandidate ? candidateTimeoutMs : this.#o.finalizeMs);
-      // An Apache candidate reports LEADING only in reply to a vote.
-      if (this.#awaitsCandidate) this.#resend.resetBackoff(now);
-    }
+    else if (this.#finalizeAt === Infinity) this.#finalizeAt = now + this.#o.finalizeMs;
   }
 
-  /**
-   * After a failed election, a voter waits until its candidate reports LEADING. In a partial partition it may count
-   * votes that the candidate does not receive; following too early would fail, and put a good candidate in backoff.
-   */
-  get #awaitsCandidate(): boolean {
-    const { elections, candidacy } = this.#memory;
-    return elections > 1 && candidacy.isCounted && this.#participants.has(this.#proposal!.leader);
+  #finalize(now: number): void {
+    const { rival } = this.#memory.edited;
+    // After a rival, wait once more: its own vote may still be on the way.
+    if (rival === undefined && this.#rival === undefined) return void (this.decision = this.#proposal);
+    if (rival !== undefined && rival !== this.#rival)
+      this.#o.note(
+        'warn',
+        `server ${rival} has a leader under different server.N lines: no second leader is elected until it is restarted with the local lines`,
+      );
+    this.#rival = rival;
+    this.#finalizeAt = now + rivalPauseMs;
+    this.#broadcast();
   }
 
   /**
@@ -247,8 +244,8 @@ export class Poll {
    * server that finishes early would keep starting new rounds before the others finish.
    */
   #isUnanimous(vote: Vote, supporters: (sid: number) => boolean): boolean {
-    const { elections, wasEstablished } = this.#memory;
-    if (elections > 1) return false;
+    const { elections, wasEstablished, edited } = this.#memory;
+    if (elections > 1 || edited.rival !== undefined) return false;
     const { sid, isConnected } = this.#o;
     const mayBeMissing = wasEstablished && (vote.leader === sid || supporters(vote.leader));
     return this.#o
@@ -256,43 +253,14 @@ export class Poll {
       .voters.every((voter) => voter === sid || supporters(voter) || (mayBeMissing && !isConnected(voter)));
   }
 
-  /**
-   * Breaks a deadlock in which no candidate has a quorum. This server abandons its candidate if its vote would elect a
-   * rival, or when split-vote.ts picks it to yield. It starts a new round, since votes within a round may only improve.
-   */
-  #endSplit(now: number): void {
-    const { failed, split } = this.#memory;
-    const isTurn = split.attempt(now);
-    const own = this.#proposal;
-    if (this.#finalizeAt !== Infinity) return;
-    const hindered = own && this.#hindered(now);
-    const other = hindered ?? this.#indispensable(now);
-    const givesUp = hindered !== undefined || (other === undefined && isTurn && own?.leader !== this.#o.sid);
-    if (own !== undefined && givesUp) failed.notElected(own.leader, splitMs, now);
-    else if (other === undefined) return;
-    if (other !== undefined) failed.endBackoff(other, now);
+  /** Lets the failed candidates win again. A new round makes every peer repeat its vote. */
+  #readmit(now: number): void {
+    this.#readmitAt = Infinity;
+    this.#memory.failed.clear();
     this.round = Math.min(this.round + 1, roundMax);
     this.#startRound();
     this.#broadcast();
-  }
-
-  /** A candidate that lacks only this server's vote, and whose history is at least as recent as this server's. */
-  #hindered(now: number): number | undefined {
-    const { candidacy, failed } = this.#memory;
-    const own = candidacy.vote(this.round);
-    const least = own && { ...own, leader: -1 };
-    return this.#received.withinReach.find(
-      (vote) =>
-        isBetter(vote, least, this.#weight) && this.#isEligible(vote.leader) && !failed.isUnreachable(vote.leader, now),
-    )?.leader;
-  }
-
-  /** Finds a candidate that is in backoff but needed for a quorum, votes for itself, and beats our current vote. */
-  #indispensable(now: number): number | undefined {
-    const { failed } = this.#memory;
-    return this.#received.indispensable.find(
-      (vote) => failed.mayEndBackoff(vote.leader, now) && isBetter(vote, this.#proposal, this.#weight),
-    )?.leader;
+    this.#check(now);
   }
 
   /** After winning: the voters to notify. Supporters may wait for it; the others may not know of a joining voter. */
@@ -311,7 +279,7 @@ export class Poll {
 
   /** Broadcasts a changed vote. A server that may not vote relies on its periodic queries instead. */
   #broadcastVote(): void {
-    if (!this.#memory.candidacy.isUnknown) this.#broadcast();
+    if (!this.#memory.candidacy.abstains) this.#broadcast();
   }
 
   answer(to: number): void {
@@ -329,7 +297,7 @@ export class Poll {
 
   get #ballot(): Ballot {
     const { candidacy } = this.#memory;
-    if (this.#proposal === undefined || candidacy.isUnknown) return candidacy.question(this.round);
+    if (this.#proposal === undefined || candidacy.abstains) return candidacy.question(this.round);
     return { state: 'looking', ...this.#proposal };
   }
 }

@@ -2,12 +2,15 @@
 // timeout is shorter than initLimit, so that a leader cut off by a one-way partition is abandoned quickly.
 
 import type { MemberState } from '../member-state.ts';
-import type { RoleOwner } from '../zab.ts';
+import type { EnsembleOptions, RoleOwner } from '../zab.ts';
 
 const triesMax = 5;
 const againMs = 100;
 /** Minimum connect timeout. It allows for one lost SYN, which is retransmitted after a second. */
 const answerMinMs = 1500;
+
+export const connectTimeoutMs = ({ initLimitMs, tickMs }: EnsembleOptions): number =>
+  Math.min(initLimitMs, Math.max(answerMinMs, 2 * tickMs));
 
 export class LeaderDial {
   readonly #local: MemberState;
@@ -22,8 +25,7 @@ export class LeaderDial {
     this.#local = local;
     this.#node = node;
     this.#leader = leader;
-    const { initLimitMs, tickMs } = local.options;
-    this.#giveUpAt = local.now + Math.min(initLimitMs, Math.max(answerMinMs, 2 * tickMs));
+    this.#giveUpAt = local.now + connectTimeoutMs(local.options);
   }
 
   get deadline(): number {

@@ -326,7 +326,7 @@ export class Learner implements Role {
   end(): void {
     this.flush();
     const wasReached = this.phase !== 'connecting' && !this.sync.isLeaderRejected;
-    if (!this.#hasServed) this.#parts.node.didNotLead(this.leader, wasReached, this.#local.now - this.#since);
+    if (!this.#hasServed) this.#parts.node.election.didNotLead(this.leader, wasReached);
     this.#link.close();
     this.#intake.end();
   }

@@ -259,7 +259,7 @@ export class ElectionWorld implements Surroundings {
     const { node } = server;
     this.after(initLimitMs, () => {
       if (server.node !== node || server.isEstablished) return;
-      if (leader !== sid) server.election.didNotLead(leader, true, initLimitMs, this.now);
+      if (leader !== sid) server.election.didNotLead(leader, true);
       this.#look(server);
     });
     if (leader === sid) this.#establish(server);
@@ -276,7 +276,7 @@ export class ElectionWorld implements Surroundings {
       return this.#establish(leader);
     }
     if (tries < 5) return this.after(20, () => this.#join(server, node, tries + 1));
-    server.election.didNotLead(server.leader!, isReachable, 0, this.now);
+    server.election.didNotLead(server.leader!, isReachable);
     server.election.left();
     this.after(1, () => {
       if (server.node === node) this.#look(server);

@@ -1,0 +1,94 @@
+// Members are added and removed by editing zoo.cfg and restarting them in turn.
+
+import { expect, test } from 'vitest';
+import { MemoryCluster } from '../testing/memory-cluster.ts';
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
+const orders = (sids: readonly number[]): number[][] =>
+  sids.length === 0
+    ? [[]]
+    : sids.flatMap((sid) => orders(sids.filter((one) => one !== sid)).map((rest) => [sid, ...rest]));
+
+function start(cluster: MemoryCluster, sid: number, voters: number): void {
+  const members = new Map([...cluster.config.members].slice(0, voters));
+  cluster.node(sid).ensemble = { config: { ...cluster.config, members } };
+  cluster.start(sid);
+}
+
+function serving(voters: number): MemoryCluster {
+  const cluster = new MemoryCluster(5);
+  for (const sid of upTo(voters)) start(cluster, sid, voters);
+  cluster.elect();
+  return cluster;
+}
+
+/** Writes after each stop and start, and checks that all writes survive. Returns the steps that had no leader. */
+function resize(from: number, to: number, order: readonly number[]): string[] {
+  const cluster = serving(from);
+  const written: string[] = [];
+  const outages: string[] = [];
+  const write = (step: string): void => {
+    cluster.pass(2000);
+    const leaders = [...cluster.nodes.values()].filter(
+      (node) => node.isUp && node.zab.state === 'leading' && node.zab.isServing,
+    );
+    expect(leaders.length, `leaders after ${step} of ${order.join()}`).toBeLessThan(2);
+    if (leaders.length === 0) return void outages.push(step);
+    leaders[0].connect().create(`/${step}`);
+    written.push(`/${step}`);
+  };
+  for (const sid of order) {
+    if (sid <= from) {
+      cluster.node(sid).stop();
+      write(`stop${sid}`);
+    }
+    if (sid > to) continue;
+    start(cluster, sid, to);
+    write(`start${sid}`);
+  }
+  for (const { zab, member } of upTo(to).map((sid) => cluster.node(sid))) {
+    const lost = written.filter((path) => member.state.tree.find(path) < 0);
+    expect([zab.isServing, lost], order.join()).toEqual([true, []]);
+  }
+  return outages;
+}
+
+test.each([
+  [3, 4],
+  [3, 5],
+  [4, 3],
+  [5, 3],
+])('%i voters become %i in every order of restarts, and no write is lost', (from, to) => {
+  for (const order of orders(upTo(Math.max(from, to)))) {
+    const outages = resize(from, to, order);
+    if (to > from && order.slice(0, to - from).every((sid) => sid > from)) expect(outages, order.join()).toEqual([]);
+  }
+});
+
+test('a member that lists five voters rejoins a leader of three at once, and announces the new hosts', () => {
+  const cluster = serving(3);
+  const { edited } = cluster.node(3).zab.election;
+  start(cluster, 4, 5);
+  cluster.pass(1000);
+  expect(edited.hosts, 'a non-member announces nothing').toEqual([]);
+  for (const sid of [4, 1]) cluster.node(sid).stop();
+  start(cluster, 1, 5);
+  cluster.pass(200);
+  expect(cluster.node(1).zab.isServing).toBe(true);
+  expect(edited.hosts).toEqual(expect.arrayContaining(['node4', 'node5']));
+  cluster.node(1).stop();
+  cluster.settle();
+  expect(edited.hosts).toEqual([]);
+});
+
+test('a server that lists only itself neither holds up nor takes over the others', () => {
+  const cluster = serving(3);
+  for (const sid of upTo(3)) cluster.node(sid).stop();
+  start(cluster, 1, 1);
+  start(cluster, 2, 3);
+  cluster.pass(5000);
+  expect([cluster.leader?.sid, cluster.node(2).zab.state]).toEqual([1, 'looking']);
+  start(cluster, 3, 3);
+  cluster.pass(1000);
+  expect([cluster.node(2).zab.leaderSid, cluster.node(2).zab.isServing]).toEqual([3, true]);
+});
