@@ -77,6 +77,7 @@ export class RestoredState extends State implements RecoveryTarget {
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void {
     if (this.tree.count === 0) this.tree.addSystemNodes(); // a log trusted without a snapshot
     this.apply(header, txn);
+    this.tree.memory.slice(); // or a replay could need far more memory than the writes did
     if (this.#entriesKept > 0 && payload !== undefined) this.#remember({ zxid: header.zxid, payload: payload.slice() });
     else this.base = header.zxid;
     if (digest?.version !== digestVersion || header.zxid < this.comparableFrom) return;
