@@ -321,8 +321,7 @@ export class SimDisk implements PlainDisk {
     const armed = this.#armed;
     if (armed === undefined || (armed.primitive !== 'any' && armed.primitive !== primitive)) return;
     if (bytes < (armed.bytesMin ?? 0)) return;
-    armed.left--;
-    if (armed.left > 0) return;
+    if (--armed.left > 0) return;
     this.#armed = undefined;
     throw (this.crash = new CrashSignal(primitive, armed.ending));
   }
