@@ -118,7 +118,7 @@ export const marks = [
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
   // Coverage points for the operator's procedures.
   ...['procedure growStandalone', 'procedure editMembers', 'procedure reconfigure', 'procedure replaceDisks'],
-  ...['procedure restoreFiles', 'procedure restoreBackup', 'procedure leaveUnattended'],
+  ...['procedure restoreFiles', 'procedure restoreBackup', 'procedure leaveUnattended', 'procedure leaveBehind'],
   ...['a disk hangs while leading', 'a disk hangs while following', 'a disk hangs while observing'],
   'a disk hangs while standalone',
   // Coverage points for the types and outcomes of transactions.

@@ -24,7 +24,8 @@ const procedures = [
   { name: 'replaceDisks', percent: 1, needs: three },
   { name: 'restoreFiles', percent: 2, needs: three },
   { name: 'restoreBackup', percent: 1, needs: { ...plain, reconfigs: 0, joiners: 0 } },
-  { name: 'leaveUnattended', percent: 3, needs: { ...three, ...smallLimits, observers: 1 } },
+  { name: 'leaveUnattended', percent: 2, needs: { ...three, ...smallLimits, observers: 1 } },
+  { name: 'leaveBehind', percent: 1, needs: { ...three, queueBytes: 0, observers: 1 } },
 ] as const;
 
 export type ProcedureName = (typeof procedures)[number]['name'];

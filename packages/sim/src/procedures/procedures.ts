@@ -7,7 +7,7 @@ import { editMembers, reconfigure, replaceDisks } from './membership.ts';
 import { Operator } from './operator.ts';
 import { restoreBackup, restoreFiles } from './restore.ts';
 import { growStandalone } from './standalone.ts';
-import { leaveUnattended } from './unattended.ts';
+import { leaveBehind, leaveUnattended } from './unattended.ts';
 
 const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> = {
   growStandalone,
@@ -17,6 +17,7 @@ const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> 
   restoreFiles,
   restoreBackup,
   leaveUnattended,
+  leaveBehind,
 };
 
 export function runProcedure(name: ProcedureName, cluster: Cluster, random: Random): void {

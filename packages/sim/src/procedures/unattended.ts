@@ -16,12 +16,21 @@ const valueBytes = 1500;
 const recordBytes = valueBytes + 200;
 
 export function leaveUnattended(operator: Operator): void {
+  endure(operator, [hangDisk, hangDisk, slowDownDisks, slowDownLink, slowDownLink, fillDisks]);
+}
+
+/** Runs with the usual byte limits, so that no full queue disconnects a learner before it is stale. */
+export function leaveBehind(operator: Operator): void {
+  endure(operator, [(_operator, _leader, learner) => hangUnderLoad(operator, learner), delayCommits]);
+}
+
+function endure(operator: Operator, troubles: readonly Trouble[]): void {
   const { random, servers } = operator;
   operator.write(2);
   const { leader } = operator;
   if (leader === undefined) return;
-  const learner = random.pick(servers.filter((node) => node !== leader));
-  const troubles = [hangDisk, hangDisk, slowDownDisks, slowDownLink, slowDownLink, fillDisks, cutPower];
+  // The last server observes. No ACK timeout covers it.
+  const learner = random.pick(random.chance(40) ? servers.slice(-1) : servers.filter((node) => node !== leader));
   random.pick(troubles)(operator, leader, learner);
   operator.write(1);
 }
@@ -123,11 +132,12 @@ const fillDisks: Trouble = (operator) => {
   }
 };
 
-/** The whole site loses power while every member writes a batch of many sectors. */
-const cutPower: Trouble = (operator) => {
-  const { cluster, random, servers } = operator;
-  cluster.note('* all servers will lose power inside a write');
-  const writes = random.between(4, 8);
-  for (const { disk } of servers) disk.crashAfter(writes, 'write');
-  load(operator, servers, 6, 20);
+/** A serving learner receives packets often enough to stay connected, but ever later. */
+const delayCommits: Trouble = (operator, leader, learner) => {
+  const { cluster, random } = operator;
+  const deliveryMs = Math.ceil(cluster.knobs.syncLimitMs / random.between(2, 4));
+  cluster.note(`* the link from ${leader.name} to ${learner.name} delivers one write in ${deliveryMs} ms`);
+  cluster.network.narrow(leader.sid, learner.sid, recordBytes, deliveryMs);
+  load(operator, [leader], 16, deliveryMs);
+  cluster.run(random.below(16) * deliveryMs);
 };
