@@ -1,7 +1,7 @@
 // This server's eligibility in an election: whether it may vote or lead, and with which epoch and zxid. A voter that
 // may have lost acknowledged transactions does not vote, but may follow the winner.
 
-import { zxidNone, zxidZero } from '@corral/protocol';
+import { zxidNone } from '@corral/protocol';
 import type { Ballot } from '@corral/protocol';
 import type { ElectionOptions, HistoryEnd } from './options.ts';
 import type { Vote } from './vote.ts';
@@ -42,9 +42,8 @@ export class Candidacy {
     return this.#canLead && this.mayVoteFor(this.#end!) ? { leader: this.#o.sid, round, ...this.#end! } : undefined;
   }
 
-  /** Standalone data is on no quorum, so only this rule keeps empty servers from outvoting it. */
-  mayVoteFor({ zxid, peerEpoch }: HistoryEnd): boolean {
-    return zxid !== zxidZero || peerEpoch !== 0 || this.#o.hasSeenData?.() !== true;
+  mayVoteFor(end: HistoryEnd): boolean {
+    return this.#o.lacksSeenData?.(end) !== true;
   }
 
   /** A notification that asks for the leader without casting a vote. */

@@ -1,6 +1,6 @@
 // Wires up a member's leader election, its connections on the election port, and the operator overrides.
 
-import { epochOf, formatZxid, zxidNone, zxidZero } from '@corral/protocol';
+import { formatZxid, zxidNone } from '@corral/protocol';
 import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import type { EnsembleHost } from '../../contract/effects.ts';
 import type { MemberState } from '../member-state.ts';
@@ -14,6 +14,7 @@ import type { RunoffParts } from './member-runoff.ts';
 import { ElectionMesh } from './mesh.ts';
 import type { HistoryEnd, OwnNotification } from './options.ts';
 import type { Runoff } from './runoff.ts';
+import { SeenData } from './seen-data.ts';
 import type { Vote } from './vote.ts';
 
 export interface ElectorOptions extends RunoffParts, Pick<RoleParts, 'app'> {
@@ -38,9 +39,8 @@ export class Elector {
   readonly #local: MemberState;
   readonly #census: Census;
   readonly #runoff: Runoff | undefined;
-  /** The first zxid that a voter announced while this server had no data. */
-  #seen: Zxid | undefined;
-  #hasElectedEmpty = false;
+  readonly #seen = new SeenData();
+  #elected: Vote | undefined;
 
   constructor(options: ElectorOptions) {
     const { local, host, app, disk, random, nextDial, decided, progress, newerConfig } = options;
@@ -61,9 +61,9 @@ export class Elector {
       finalizeMs: electionFinalizeMs,
       send: (to, notification) => this.#send(to, notification),
       isConnected: (other) => this.mesh.isConnected(other),
-      hasSeenData: () => this.#seen !== undefined && !local.hasData,
+      lacksSeenData: (end) => local.epochs.current === 0 && this.#seen.isMissingFrom(end),
       decided: (vote) => {
-        this.#hasElectedEmpty = vote.zxid === zxidZero && vote.peerEpoch === 0;
+        this.#elected = vote;
         decided(vote);
       },
       newEnsemble: () => local.vote.restore('newEnsemble'),
@@ -82,7 +82,13 @@ export class Elector {
       connected: (other, now) => this.election.connected(other, now),
       durable: () => disk.durable,
       message: (from, notification) => this.#receive(from, notification),
-      runoff: this.#runoff,
+      runoff: this.#runoff && {
+        receive: (from, report, now) => {
+          this.#noticeData(from, report.zxid);
+          this.#runoff?.receive(from, report, now);
+        },
+        disconnected: (other, now) => this.#runoff?.disconnected(other, now),
+      },
       random,
     });
     this.guards = new Guards({
@@ -106,21 +112,18 @@ export class Elector {
     this.#runoff?.tick(this.#local.now);
     this.guards.received(from, notification);
     this.#census.received(from, notification);
-    const isFirstData = this.#noticeData(from, notification);
-    if (this.election.isLooking) {
-      if (isFirstData || this.#census.isUnanimous) this.look();
-    } else if (isFirstData && this.#hasElectedEmpty)
-      this.#o.node.leave(`server ${from} has seen data, and the elected leader has none`);
+    this.#noticeData(from, Math.max(notification.zxid ?? zxidNone, notification.summary?.zxid ?? zxidNone) as Zxid);
+    if (this.election.isLooking && this.#census.isUnanimous) this.look();
     this.#o.received(from, notification);
   }
 
-  /** Returns true when this empty server first learns that a voter has data. */
-  #noticeData(from: number, { zxid = zxidNone, summary }: Notification): boolean {
-    const { hasData, quorums } = this.#local;
-    const newest = Math.max(zxid, summary?.zxid ?? zxidNone) as Zxid;
-    if (hasData || this.#seen !== undefined || newest <= zxidZero || !quorums.isVoter(from)) return false;
-    this.#seen = newest;
-    return true;
+  /** Withdraws this server's vote when it learns of data that its candidate may lack. */
+  #noticeData(from: number, zxid: Zxid): void {
+    const { epochs, history, quorums } = this.#local;
+    if (epochs.current !== 0 || zxid <= history.last || !quorums.isVoter(from) || !this.#seen.add(zxid)) return;
+    if (this.election.isLooking) this.look();
+    else if (this.#elected !== undefined && this.#seen.isMissingFrom(this.#elected))
+      this.#o.node.leave(`server ${from} has seen data up to ${formatZxid(zxid)}, which the elected leader lacks`);
   }
 
   #acceptSameHistory(): void {
@@ -136,7 +139,7 @@ export class Elector {
   look(): void {
     if (this.#census.isUnanimous) this.#acceptSameHistory();
     // A restart forgets the standalone data, so it must not find the ensemble declared new.
-    if (this.#seen !== undefined && epochOf(this.#seen) === 0 && !this.#local.hasData) this.#o.disk.markNoVote();
+    if (this.#seen.isStandalone && !this.#local.hasData) this.#o.disk.markNoVote();
     this.mesh.configured(this.#local.now);
     this.election.look(this.#local.now);
   }

@@ -28,8 +28,8 @@ export interface ElectionOptions {
   readonly quorums: () => Quorums;
   /** The end of this server's log, committed or not. Undefined if it is empty and may have lost acknowledged data. */
   readonly ownVote: () => HistoryEnd | undefined;
-  /** True if a voter is known to have data while this server has none. */
-  readonly hasSeenData?: () => boolean;
+  /** True if this history lacks data that a voter has announced (seen-data.ts). */
+  readonly lacksSeenData?: (end: HistoryEnd) => boolean;
   readonly send: (to: number, notification: OwnNotification) => void;
   readonly isConnected: (sid: number) => boolean;
   readonly decided: (vote: Vote) => void;
