@@ -87,7 +87,9 @@ export class Disk {
 
   /** The number of I/O steps that a queue has completed; undefined while it is idle. */
   progress(queue: 'log' | 'snapshot'): number | undefined {
-    return (queue === 'log' ? this.#lane : this.#background).progress;
+    if (queue === 'snapshot') return this.#background.progress;
+    const { progress } = this.#lane;
+    return progress === undefined ? undefined : progress + (this.storage.logSteps ?? 0);
   }
 
   #do<T>(op: DiskOp | undefined, steps: Steps<T>, done: Done<T>): void {

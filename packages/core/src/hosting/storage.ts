@@ -10,6 +10,8 @@ import type { Task } from './steps.ts';
  */
 export interface Storage {
   readonly files: Files;
+  /** Counts writes inside a task of the log, such as preallocation, so that a slow disk does not look stalled. */
+  readonly logSteps?: number;
   /** Lets the event loop handle pending input. Used before synchronous file I/O. */
   readonly pause: Task;
   /** Names of the files in a directory, none when there is no such directory. */

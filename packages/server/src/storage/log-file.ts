@@ -16,6 +16,8 @@ export interface LogFileOptions {
   /** Maximum size of one preallocation step; 0 disables preallocation. */
   readonly preallocBytes: number;
   readonly warn: (message: string) => void;
+  /** Called when a preallocation or a part of an append has completed. */
+  readonly stepped?: () => void;
 }
 
 type Done = (error: Error | undefined) => void;
@@ -146,6 +148,7 @@ export class NodeLogFile implements LogFile {
     if (next.done === true) return this.#written(end, done);
     const [at, bytes] = next.value;
     this.#writeAll(at, bytes, (error) => {
+      this.#options.stepped?.();
       if (error === undefined) this.#writeBlocks(blocks, at + bytes.length, done);
       else done(error);
     });
@@ -188,6 +191,7 @@ export class NodeLogFile implements LogFile {
   }
 
   #filled(error: Error | null, end: number): void {
+    this.#options.stepped?.();
     this.#filling = false;
     if (error === null) this.#filledTo = Math.max(this.#filledTo, end);
     else this.#fillFailed(error);

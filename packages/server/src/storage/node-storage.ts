@@ -40,6 +40,7 @@ export class NodeStorage implements Storage {
   readonly #stalls = new LoopStalls();
   /** Size and mtime of each verified snapshot, by path, so that a purge does not read it again. */
   readonly #verified = new Map<string, string>();
+  logSteps = 0;
 
   constructor(log: LogOptions = plainLog) {
     this.#log = log;
@@ -66,7 +67,7 @@ export class NodeStorage implements Storage {
   createLog(path: string, firstHeader: Uint8Array): Task<LogFile> {
     return task(async () => {
       await this.#ensureDirectory(path);
-      const file = await NodeLogFile.create(path, firstHeader, this.#log);
+      const file = await NodeLogFile.create(path, firstHeader, { ...this.#log, stepped: () => this.logSteps++ });
       return {
         write: (position, parts, header) => this.#timed(file.write(position, parts, header)),
         isInPlace: (size) => file.isInPlace(size),
