@@ -226,7 +226,7 @@ describe('a standalone server', () => {
     server.isLogHeld = true;
     for (const writer of writers) write(writer);
     server.settle();
-    expect(server.replica.pendingLogBytes).toBeLessThan(2 * (queueBytes + valueBytes));
+    expect(server.replica.pendingLogBytes).toBeLessThan(4 * (queueBytes + valueBytes));
     expect(reader.children('/')).toContain('a');
     server.releaseLog();
     expect(writers.flatMap((writer) => writer.replies()).filter(({ err }) => err === 0)).toHaveLength(99);

@@ -7,6 +7,7 @@ import type { Closer } from '../../contract/probe.ts';
 import { sweptPerTurn } from '../../watches/watch-table.ts';
 import type { Admission, Next } from '../requests/admit.ts';
 import { answerSasl } from '../requests/auth.ts';
+import { idleByteLoadMax } from '../requests/back-pressure.ts';
 import { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import type { SessionOwners } from '../connection/session-owners.ts';
@@ -154,9 +155,10 @@ export class Connections {
   resumeWaiting(): void {
     const { stalled } = this.#ctx;
     const { load } = this.#parts;
-    if (stalled.size === 0 || this.#isHeld || load.isFull) return;
+    if (stalled.size === 0 || this.#isHeld || (load.isFull && load.byteLoad < 1)) return;
     for (const connection of [...stalled]) {
-      if (load.isThrottled || load.byteLoad >= 1) return; // the remaining connections keep their place in line
+      if (load.isThrottled || load.byteLoad >= idleByteLoadMax) return; // the rest keep their place in line
+      if (load.byteLoad >= 1 && connection.waiting.length > 0) continue;
       if (connection.stalled === 'outstanding') this.#resume(connection);
     }
   }

@@ -12,6 +12,9 @@ const scarceOutputBytesMax = 65536;
 /** An idle connection may always send a request of this size, so that pings and reads pass a backlog of writes. */
 const smallRequestBytes = 4096;
 
+/** Idle connections wait only at this `byteLoad`: their requests fill the input memory, whose limit disconnects. */
+export const idleByteLoadMax = 4;
+
 /** The load of the later pipeline stages. */
 export interface Load {
   /** True during a leader handover, when no request is admitted. */
@@ -36,7 +39,7 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
     load.isHeld ||
     load.isThrottled ||
     connection.isAuthenticating ||
-    (length > smallRequestBytes && isOutOfBytes(ctx, load)) ||
+    (length > smallRequestBytes && load.byteLoad >= idleByteLoadMax) ||
     ((connection.waiting.length > 0 || connection.isRevalidating) && mustWait(ctx, load, connection, length))
   )
     connection.stalled = 'outstanding';
@@ -48,9 +51,6 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
   link.pause();
   return true;
 }
-
-/** Idle connections may fill the limit twice, unless they would overtake others that wait. */
-const isOutOfBytes = ({ stalled }: Context, { byteLoad }: Load): boolean => byteLoad >= (stalled.size > 0 ? 1 : 2);
 
 /** Pauses a connection until the next event loop turn. */
 export function stallForTurn(ctx: Context, connection: Connection): void {
