@@ -53,6 +53,8 @@ export function* purge(
   keepFrom?: number,
 ): Steps<readonly string[]> {
   const good = yield* goodSnapshots(storage, dirs, keep);
+  // A snapshot that was just renamed may not be durable yet.
+  if (good.size > 0) yield storage.syncDir(dirs.snapDir);
   const removed: string[] = [];
   for (;;) {
     const path = yield* inTurn(removeFirst(storage, obsoleteFiles(storage, dirs, keep, good, keepFrom)));
