@@ -122,6 +122,13 @@ export const kinds: Readonly<Record<string, Kind>> = {
       return { victims: [middle], undo: () => cluster.network.heal() };
     },
   },
+  'quorum port of the leader blocked': {
+    holdMs: 5000,
+    async strike(cluster) {
+      const leader = await cluster.leader();
+      return { victims: [leader], undo: await cluster.network.blockPort(leader.sid, 2888) };
+    },
+  },
   'full disk': {
     async strike(cluster) {
       const victim = cluster.last;

@@ -76,6 +76,13 @@ export class Network {
     for (const one of some) for (const other of others) await this.cut(one, other);
   }
 
+  /** Drops a server's replies from one port. Returns a function that opens the port again. */
+  async blockPort(id: number, port: number): Promise<() => Promise<void>> {
+    const rule = (verb: string): Promise<void> => ip(`-n s${id} rule ${verb} ipproto tcp sport ${port} blackhole`);
+    await rule('add');
+    return () => rule('del');
+  }
+
   async heal() {
     for (const from of this.ids) for (const to of this.ids) if (from !== to) await this.route(from, to, goodMac(to));
   }
