@@ -9,6 +9,7 @@ import type { Tuning } from './options.ts';
 import type { Probe } from './probe.ts';
 
 export type { RecoveryTarget } from '../log/recovery.ts';
+export type { Aside } from '../log/set-aside.ts';
 
 /** A transaction as Zab sees it: a zxid and an opaque payload. */
 export interface Entry {

@@ -114,6 +114,16 @@ describe('a hung disk', () => {
 });
 
 describe('a slow member', () => {
+  test.each([[[1]], [[2]], [[1, 2]]])('establishes a new leader at the first attempt: slow disks on %j', (sids) => {
+    const { cluster, leader, follower } = started(3, 0);
+    leader.stop();
+    for (let round = 0; round < 200 && cluster.leader === undefined; round++) {
+      for (const sid of sids) stepDisk(cluster.node(sid));
+      cluster.pass(1.6 * tickMs);
+    }
+    expect([cluster.leader?.sid, follower.zab.local.epochs.accepted]).toEqual([2, 2]);
+  });
+
   test.each(['leader', 'follower', 'observer', 'all'] as const)('causes no election and fills no queue: %s', (role) => {
     const world = started();
     const { cluster, nodes, leader, writer } = world;

@@ -40,6 +40,8 @@ export class MemberState {
   /** Monotonic and wall-clock time of the current input. */
   now = 0;
   wall = 0;
+  /** Added to initLimit in the current role. Without it, slow disks would make every new leader time out in turn. */
+  diskAllowanceMs = 0;
   readonly vote: VoteRight;
   /** Records that the next synchronization must be a SNAP. */
   readonly replacement = new Replacement();
@@ -75,6 +77,13 @@ export class MemberState {
 
   get quorums(): Quorums {
     return this.#configuration.quorums;
+  }
+
+  /** Records a write of acceptedEpoch, here or on a quorum. No later phase takes over four times as many fsyncs. */
+  epochAccepted(began: number): void {
+    const { initLimitMs } = this.options;
+    const tookMs = Math.min(this.now - began, initLimitMs);
+    this.diskAllowanceMs = Math.max(this.diskAllowanceMs, 5 * tookMs - initLimitMs);
   }
 
   /** Records that this server has begun to serve clients in `epoch`. */

@@ -3,9 +3,8 @@
 
 import { epochOf, formatZxid, zxidHex, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
-import type { DiskOp, EnsembleHost, Entry, EpochFile } from '../contract/effects.ts';
+import type { Aside, DiskOp, EnsembleHost, Entry, EpochFile } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
-import type { Aside } from '../log/set-aside.ts';
 import type { Divergence } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
 import type { MemberState } from './member-state.ts';
@@ -71,6 +70,7 @@ export class ZabDisk {
   /** Cancels the previous role's pending callbacks for disk operations. */
   roleChanged(): void {
     this.#ops.roleChanged();
+    this.#local.diskAllowanceMs = 0;
   }
 
   finished(op: DiskOp): void {
@@ -115,7 +115,9 @@ export class ZabDisk {
         value,
         accepted,
       });
+    const began = this.#local.now;
     const op = this.#ops.start(() => {
+      if (file === 'acceptedEpoch') this.#local.epochAccepted(began);
       this.#local.epochs[keys[file]] = value;
       record();
     }, then);

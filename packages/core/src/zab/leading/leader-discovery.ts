@@ -46,6 +46,8 @@ export class LeaderDiscovery {
   #isOver = false;
   /** True once the leader has chosen the history id, which tells this ensemble's data from any other's. */
   #isChosen = false;
+  /** When the last LEADERINFO was sent. */
+  #informedAt = Infinity;
 
   constructor(parts: RoleParts, leading: Leading, next: DiscoveryNext) {
     const { local } = parts;
@@ -142,6 +144,7 @@ export class LeaderDiscovery {
     // would raise its own epoch to admit it.
     if (!this.#isOver && !this.#local.quorums.knows(learner.sid)) return;
     learner.state = 'informed';
+    if (this.#local.quorums.isVoter(learner.sid)) this.#informedAt = this.#local.now;
     const frame = beginPacket(learner.out, packetTypes.leaderInfo, epochStart(this.#discovery.epoch!));
     writeLeaderInfo(learner.out);
     if (this.#parts.app.acceptsKeeperWrites === true) writeKeeperMark(learner.out);
@@ -176,6 +179,7 @@ export class LeaderDiscovery {
   #epochPromised(): void {
     const epoch = this.#discovery.epoch!;
     this.#leading.restartClock();
+    this.#local.epochAccepted(this.#informedAt);
     const { identity } = this.#parts;
     const promised = [...this.#leading.learners.values()].filter(({ state }) => state === 'acknowledged');
     const enter = (): void =>

@@ -255,14 +255,19 @@ export class Leader implements Role, Leading {
   }
 
   get deadline(): number {
-    let deadline = Math.min(this.#phaseDeadline, this.#nextPing, this.#nextCheck, this.#admission.deadline);
-    for (const learner of this.#learners.values()) deadline = Math.min(deadline, learner.deadline);
+    let deadline = Math.min(
+      this.#phaseDeadline + this.local.diskAllowanceMs,
+      this.#nextPing,
+      this.#nextCheck,
+      this.#admission.deadline,
+    );
+    for (const learner of this.#learners.values()) deadline = Math.min(deadline, deadlineOf(learner, this.local));
     return deadline;
   }
 
   tick(): void {
     const { now, options } = this.local;
-    if (now >= this.#phaseDeadline) {
+    if (now >= this.#phaseDeadline + this.local.diskAllowanceMs) {
       this.local.claims.adopt(this.local.epochs.accepted);
       const uncounted = uncountedBy(this);
       const why = uncounted.length === 0 ? '' : `; connected without a vote: ${serverList(uncounted)}`;
@@ -299,7 +304,7 @@ export class Leader implements Role, Leading {
     for (const learner of [...this.#learners.values()]) {
       if (learner.isGone || (this.isServing && this.#synchronizer.dropIfIncompatible(learner))) continue;
       const reason =
-        now >= learner.deadline
+        now >= deadlineOf(learner, this.local)
           ? `timed out in state ${learner.state} (${timeoutOf(learner, this.local, this.#admission)})`
           : whyAckIsOverdue(learner, this.#parts);
       if (reason !== undefined) this.drop(learner, reason);
@@ -331,6 +336,9 @@ export const uncountedBy = ({ learners, local }: Leader): number[] =>
       ({ sid, state, lastZxid }) => state === 'acknowledged' && lastZxid === zxidNone && local.quorums.isVoter(sid),
     )
     .map(({ sid }) => sid);
+
+const deadlineOf = ({ deadline, state }: LearnerProgress, { diskAllowanceMs }: MemberState): number =>
+  state === 'serving' || state === 'connected' ? deadline : deadline + diskAllowanceMs;
 
 /** Names the limit that set a learner's deadline, for the log. */
 function timeoutOf({ state, hasHistory }: LearnerProgress, { options }: MemberState, admission: Admission): string {

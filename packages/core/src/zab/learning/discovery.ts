@@ -25,6 +25,7 @@ export class Discovery {
   epoch = 0 as Epoch;
   /** True if this server needs a snapshot, but has reported its last zxid so that its ACKEPOCH counts. */
   hasDeferredSnapshot = false;
+  #introducedAt = Infinity;
 
   constructor(parts: RoleParts, link: LeaderChannel, intake: Intake) {
     this.#parts = parts;
@@ -34,7 +35,8 @@ export class Discovery {
 
   /** Sends FOLLOWERINFO or OBSERVERINFO, with the server id and accepted epoch. */
   introduce(kind: 'following' | 'observing'): void {
-    const { options, epochs, quorums } = this.#parts.local;
+    const { options, epochs, quorums, now } = this.#parts.local;
+    this.#introducedAt = now;
     this.#link.introduce(kind, epochStart(epochs.accepted), {
       sid: options.sid,
       protocolVersion: learnerProtocolVersion,
@@ -52,6 +54,7 @@ export class Discovery {
     const epoch = epochOf(packet.zxid);
     checkAnnounced(local, epoch);
     this.epoch = epoch;
+    local.epochAccepted(this.#introducedAt); // the leader's write
     if (epoch === epochs.accepted) return this.#promise(undefined, promised);
     const current = epochs.current as Epoch;
     this.#intake.waitFor((done) =>

@@ -306,13 +306,17 @@ export class Learner implements Role {
     this.#succession.leaveWhenDone(this.#acceptance.durable);
   }
 
+  get #timeoutAt(): number {
+    return this.#deadline + (this.#hasServed ? 0 : this.#local.diskAllowanceMs);
+  }
+
   get deadline(): number {
-    return Math.min(this.#deadline, this.#dial.deadline, this.#state.deadline);
+    return Math.min(this.#timeoutAt, this.#dial.deadline, this.#state.deadline);
   }
 
   tick(): void {
     const { now } = this.#local;
-    if (now >= this.#deadline && !this.#intake.isBusy)
+    if (now >= this.#timeoutAt && !this.#intake.isBusy)
       return this.#parts.node.leave(whyTimedOut(this.#local, this.leader, this.phase));
     this.#dial.tick();
     if (this.isServing && !this.isEnding) this.lag.tick(this.#intake.isBusy);
