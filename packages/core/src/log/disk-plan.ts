@@ -83,7 +83,7 @@ interface Space {
   readonly free: number;
   /** The free space plus what snapshots, logs and labels take. */
   readonly room: number;
-  /** What the next snapshot will take here. */
+  /** The size of the next snapshot on this volume. */
   readonly snapshot: number;
 }
 

@@ -1,4 +1,4 @@
-// What an operator does to the files of a stopped in-memory ensemble.
+// An operator's actions on the files of a stopped in-memory ensemble.
 
 import { recover } from '../log/recovery.ts';
 import { RestoredState } from '../state/restored-state.ts';

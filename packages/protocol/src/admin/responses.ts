@@ -219,7 +219,7 @@ export type AdminAnswers = {
     readonly start_id: string | null;
     /** The committed configuration, then that of an unfinished reconfiguration. */
     readonly configs: readonly string[];
-    /** What the member votes with, or would after `restore_vote`. Null until it has read its files: ask again. */
+    /** The history that the member votes with, or would after `restore_vote`. Null until it has read its files: ask again. */
     readonly history: VotingHistory | { readonly error: string } | null;
     readonly leader_id: number;
     readonly obstacles: readonly { readonly kind: string; readonly reason: string; readonly repair: string }[];

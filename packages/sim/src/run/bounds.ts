@@ -6,7 +6,7 @@ import type { SimProcess } from '../cluster/process.ts';
 import { epochOfZxid, hex } from '../ghost/ghost.ts';
 import type { Machine } from '../machine/machine.ts';
 
-/** What is measured of one process. */
+/** The measurements of one process. */
 interface Watch {
   readonly process: SimProcess;
   /** The server's clock at its last input. */
