@@ -103,6 +103,7 @@ export class Auditor {
   wiped(sid: number): void {
     const view = this.ghost.server(sid);
     view.hasLostData = true;
+    view.lookingPeers = new Set();
     view.isForeign = false;
     view.hasForgotten = this.ghost.committed.length > 0;
     view.config = undefined;

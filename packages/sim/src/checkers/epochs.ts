@@ -140,6 +140,7 @@ export function checkClaim(ghost: Ghost, view: ServerView, where: string, claime
   const { last, currentEpoch } = view.history;
   // Recheck whether a wiped server has recovered: it may have stored currentEpoch since its disk was last checked.
   if (view.hasLostData) currentEpochChanged(ghost, view, currentEpoch);
+  if (view.hasLostData && claimed > 0 && hasHistoryOfAll(ghost, view)) view.hasLostData = false;
   if (view.hasLostData) {
     if (claimed > 0 || (claimed === 0 && view.hasForgotten))
       ghost.fail(
@@ -157,6 +158,12 @@ export function checkClaim(ghost: Ghost, view: ServerView, where: string, claime
     'memory is disk at the vote',
     `server ${view.sid} claims zxid ${hex(claimed)} in ${where}, but the last durable zxid on its disk is ${hex(last)}`,
   );
+}
+
+/** True if every other voter was LOOKING with exactly this server's history, so that it can lack no commit. */
+function hasHistoryOfAll({ servers }: Ghost, view: ServerView): boolean {
+  const others = [...servers.values()].filter((other) => other.isVoter && other !== view);
+  return others.every(({ sid }) => view.lookingPeers?.has(`${sid} ${view.history.last}`) === true);
 }
 
 /** Checks the zxid and epoch in a server's vote for itself against its disk. */

@@ -122,6 +122,8 @@ export class WireAuditor implements NetworkWatcher {
   #voted(sid: number, to: number, notification: Notification): void {
     const { state: senderState, leader, zxid, round, peerEpoch } = notification;
     this.votes.set(sid, notification);
+    if (senderState === 'looking')
+      this.ghost.servers.get(to)?.lookingPeers?.add(`${sid} ${this.ghost.server(sid).history.last}`);
     if (senderState !== 'looking' || zxid === undefined || (leader !== sid && leader !== to)) return;
     const vote = `${leader} ${round} ${zxid} ${peerEpoch}`;
     if (leader === to) this.#relayed.add(vote);

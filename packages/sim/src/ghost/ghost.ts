@@ -60,6 +60,8 @@ export interface ServerView {
   promised: number;
   /** The server lost its disk and has not synchronized since. */
   hasLostData: boolean;
+  /** Since that loss: each peer that told this server that it is LOOKING, with its last durable zxid (`sid zxid`). */
+  lookingPeers?: Set<string>;
   /** The last committed zxid when the leader sent TRUNC or SNAP. Set until the synchronization completes. */
   committedAtTrunc: number | undefined;
   /** The last committed zxid that the server held when the leader sent TRUNC or SNAP. */
