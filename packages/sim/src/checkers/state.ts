@@ -158,8 +158,10 @@ export function checkRestorable(ghost: Ghost, view: ServerView): void {
 
 /** A snapshot may hold uncommitted state if it came in a SNAP from a leader that is not established yet. */
 function isSynchronized(ghost: Ghost, view: ServerView, zxid: number): boolean {
-  const attempts = ghost.attempts.get(view.history.acceptedEpoch)?.values() ?? [];
-  return [...attempts].some(({ leader, initialLast }) => leader !== view.sid && zxid <= initialLast);
+  // A fault may have destroyed acceptedEpoch before this check saw the snapshot.
+  const epochs = view.isDamaged ? [...ghost.attempts.keys()] : [view.history.acceptedEpoch];
+  const attempts = epochs.flatMap((epoch) => [...(ghost.attempts.get(epoch)?.values() ?? [])]);
+  return attempts.some(({ leader, initialLast }) => leader !== view.sid && zxid <= initialLast);
 }
 
 /** Records which commits a learner must keep when the leader of `epoch` sends it TRUNC or SNAP. */
