@@ -55,7 +55,7 @@ class Pair {
     return this.#disks.map(({ storage: { files }, dirs: { logDir } }) => {
       const names = files.list(logDir).sort();
       const contentOf = (name: string): string =>
-        hex(files.read(`${logDir}/${name}`, 0, files.size(`${logDir}/${name}`)));
+        hex(files.read(`${logDir}/${name}`, 0, files.size(`${logDir}/${name}`))).replace(openHeader, '$1 open ');
       // One of these files holds a path, which differs in its directory only.
       const directory = hex(encodeText(logDir));
       return Object.fromEntries(names.map((name) => [name, contentOf(name).replaceAll(directory, '')]));
@@ -63,6 +63,8 @@ class Pair {
   }
 }
 
+/** The durable offset in the header of an open log may lag, by a different amount on each side. */
+const openHeader = /^(5a4b4c4700000002)[4-7][0-9a-f]{15}/;
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 function records(first: Zxid, count: number, size: number): Uint8Array {

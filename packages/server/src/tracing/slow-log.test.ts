@@ -18,7 +18,7 @@ const write = { ...read, opcode: opcodes.setData, header: { clientId: session, c
 
 function logOf(steps: Readonly<Record<string, number>> = {}, durableAt?: number) {
   const all = Object.entries(steps).map(([name, now]) => ({ step: name.split(' ')[0], sid: name.split(' ')[1], now }));
-  const history = new ReplicationHistory(() => ({ known: { trace: { stepsOf: () => all } } }) as unknown as ZabNode);
+  const history = new ReplicationHistory(() => ({ local: { trace: { stepsOf: () => all } } }) as unknown as ZabNode);
   history.appended({ first: 1 as Zxid, count: 4, beganAt: 1, endedAt: 2 });
   if (durableAt !== undefined) history.appended({ first: zxid, count: 1, beganAt: durableAt - 1, endedAt: durableAt });
   const lines: Record<string, unknown>[] = [];
