@@ -31,7 +31,7 @@ export { rosterFile } from './log/roster-file.ts';
 export { isNewestLog, listedPaths, newestLogFile, newestLogFiles } from './log/newest-log.ts';
 export { decidePurge } from './log/purge.ts';
 export type { PurgeDecision, PurgeInput } from './log/purge.ts';
-export { asideBytes, planDisk, reaching } from './log/disk-plan.ts';
+export { asideBytes, isStandalone, planDisk, reaching } from './log/disk-plan.ts';
 export type { DiskPlan, DiskPolicy, DiskUsage, MeasuredAside, MeasuredFile, Volume } from './log/disk-plan.ts';
 // Startup, and the code that connects the core to a disk, a clock and a network.
 export { bootMember, bootStandalone, secureStart } from './hosting/boot.ts';

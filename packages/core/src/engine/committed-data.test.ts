@@ -77,8 +77,9 @@ describe.each([
 ])('%s', (kind, later) => {
   function rejoin(cluster: MemoryCluster) {
     cluster.start(2, 3);
+    cluster.elect();
     if (later.length > 0) create(cluster, ...later);
-    else cluster.elect();
+    for (const path of later.slice(10)) cluster.leader!.connect().delete(path);
     cluster.start(1);
     cluster.pass(5000);
     expect(cluster.node(1).notes.findLast(({ fields }) => fields?.leader && fields.kind)?.fields?.kind).toBe(kind);
@@ -107,7 +108,7 @@ test('a SNAP keeps nothing of a member that only lagged', () => {
   const cluster = stoppedCluster(3);
   for (const node of cluster.nodes.values()) node.ensemble = { forceSnapshotSync: true };
   cluster.start();
-  create(cluster, '/a', '/a/b', '/c');
+  create(cluster, '/a', '/a/b', '/c', '/stays');
   stopAll(cluster);
   cluster.start(2, 3);
   const client = cluster.elect().connect();

@@ -93,7 +93,7 @@ const reserveShare = 0.2;
 const asideShare = 0.5;
 
 /** Its zxid has epoch 0, so a standalone server wrote it, and it was certainly committed. */
-const isStandalone = ({ name }: MeasuredAside): boolean => /^discarded-[\da-f]{1,8}(-\d+)?$/.test(name);
+export const isStandalone = ({ name }: MeasuredAside): boolean => /^discarded-[\da-f]{1,8}(-\d+)?$/.test(name);
 
 const total = ({ snapBytes, logBytes }: Sizes): number => snapBytes + logBytes;
 const sumOf = (files: readonly MeasuredFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -5,7 +5,7 @@ import { counterOf, epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { NamedFile } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
-import { listedLogs, lostNewestLog, missingLogs, newerSnapshot } from './newest-log.ts';
+import { listedLogs, lostNewestLog, missingLogs, newerSnapshot, newestLogFiles } from './newest-log.ts';
 import type { RecoveryRefused } from './recovery-refused.ts';
 
 export interface Completeness {
@@ -16,10 +16,7 @@ export interface Completeness {
 }
 
 export interface CompletenessOptions extends HistoryDirs {
-  /**
-   * A copy that ends with a whole log looks the same as a history whose newest log was deleted. Set this to accept
-   * both, if other members will confirm or replace the history.
-   */
+  /** Other members will confirm or replace the history, so without file times it counts as a copy when in doubt. */
   readonly hasPeers?: boolean;
 }
 
@@ -45,7 +42,7 @@ export class MissingFiles {
 
   /** After the replay of the logs `present`, up to `last`. Throws RecoveryRefused if the newest log is lost. */
   check(present: readonly NamedFile[], last: Zxid): Completeness {
-    const { snapDir, logDir, hasPeers = false } = this.#options;
+    const { snapDir, logDir } = this.#options;
     const [loaded, unread] = [this.#loaded, this.unread];
     const logs = missingLogs(this.#files, this.#options, loaded, present);
     const snapshot = this.#newer && unread.has(this.#newer.zxid) ? this.#newer : undefined;
@@ -58,9 +55,17 @@ export class MissingFiles {
     // Deleting the newest logs leaves no gap before the next listed one. Early releases listed only the newest.
     const isListWhole = listedLogs(this.#files, this.#options).length > 1;
     const mayBeDeleted = snapshot === undefined && next !== undefined && (follows(next.zxid, last) || !isListWhole);
-    if (this.#lostNewest !== undefined && (!isOlderCopy || (mayBeDeleted && !hasPeers))) throw this.#lostNewest;
+    if (this.#lostNewest !== undefined && (!isOlderCopy || (mayBeDeleted && !this.#wasReplaced(present.at(-1)!))))
+      throw this.#lostNewest;
     const missingFile = missing.length === 0 ? undefined : `${snapshot ? snapDir : logDir}/${missing[0].name}`;
     return { missingFile, isOlderCopy };
+  }
+
+  /** A copy that ends with a whole log has the same bytes as a history whose newest log was deleted, but newer files. */
+  #wasReplaced({ name }: NamedFile): boolean {
+    const { logDir, hasPeers = false } = this.#options;
+    const lists = newestLogFiles(this.#files, this.#options);
+    return lists.every((list) => this.#files.isNewer?.(`${logDir}/${name}`, list) ?? hasPeers);
   }
 }
 

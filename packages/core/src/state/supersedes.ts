@@ -1,13 +1,14 @@
 // Decides whether a leader's snapshot makes the local tree obsolete. A higher zxid does not show that: the leader may
 // have continued from an older backup, or from nothing.
 
-import { encodeText, quotaStatsName, systemPaths } from '@corral/protocol';
+import { encodeText, epochOf, quotaStatsName, systemPaths } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
 import { SnapshotNode } from '../log/snapshot-node.ts';
 import type { ReadView } from '../tree/read-view.ts';
 
 const systemPrefix = encodeText(`${systemPaths.zookeeper}/`);
 
-/** True if `later` has every node of `tree` in the same or a later version, or counts its deletion. */
+/** True if `later` has every node of `tree` in the same or a later version, or has created and deleted it. */
 export function supersedes(later: ReadView, tree: ReadView): boolean {
   const [ours, theirs] = [new SnapshotNode(), new SnapshotNode()];
   /** Finds a node in `later`, unless it was deleted or recreated, and loads both versions. */
@@ -18,19 +19,36 @@ export function supersedes(later: ReadView, tree: ReadView): boolean {
   };
   const root = match(0);
   if (root < 0 || !isLater(theirs, ours)) return false;
+  /** The newest zxid that both trees show, and the newest creation of a persistent node that `later` lacks. */
+  let [shared, missing] = [0, 0];
   const parents: [node: number, other: number][] = [[0, root]];
   for (const [parent, laterParent] of parents) {
     let deletes = deletesOf(later, laterParent) - deletesOf(tree, parent);
     for (let child = tree.firstChild(parent); child >= 0; child = tree.nextSibling(child)) {
       if (isDerived(tree, child)) continue;
       const other = match(child);
-      if (other < 0) deletes--;
-      else if (!isLater(theirs, ours)) return false;
-      else if (tree.cversion(child) !== 0 || tree.childCount(child) > 0) parents.push([child, other]);
+      if (other < 0) {
+        deletes--;
+        if (tree.kind(child) !== 'ephemeral') missing = Math.max(missing, ours.czxid);
+        continue;
+      }
+      if (!isLater(theirs, ours)) return false;
+      shared = Math.max(shared, theirs.mzxid === ours.mzxid ? ours.mzxid : ours.czxid);
+      if (tree.cversion(child) !== 0 || tree.childCount(child) > 0) parents.push([child, other]);
     }
     if (deletes < 0) return false;
   }
-  return true;
+  // The deletions may be those of other nodes.
+  return missing <= shared || reaches(later, missing as Zxid, epochOf(tree.lastZxid));
+}
+
+/** True if the tree shows a transaction of `epoch` from `zxid` on, so that its history has all earlier ones too. */
+function reaches(tree: ReadView, zxid: Zxid, epoch: number): boolean {
+  const isProof = (stamp: number): boolean => stamp >= zxid && epochOf(stamp as Zxid) === epoch;
+  if (isProof(tree.lastZxid)) return true;
+  for (const node of tree.all())
+    if (isProof(tree.czxid(node)) || isProof(tree.mzxid(node)) || isProof(tree.pzxid(node))) return true;
+  return false;
 }
 
 const isLater = (theirs: SnapshotNode, ours: SnapshotNode): boolean =>

@@ -201,7 +201,7 @@ export class ZabDisk {
   install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void): void {
     invariant(this.batches.idle, 'a history is not replaced while it is written', { zxid });
     const { host, app, divergence } = this.#parts;
-    const { history, replacement, vote } = this.#local;
+    const { history, replacement, vote, epochs } = this.#local;
     const adopt = (): void => {
       snapshot.adopt();
       history.reset(zxid);
@@ -220,7 +220,7 @@ export class ZabDisk {
     else if (history.last !== zxidZero && !(isTailKept && snapshot.supersedesLocal()))
       aside = this.#aside('SNAP', zxid);
     // The snapshot erases the signs of a loss, but lacks the outstanding proposals that this server may have acknowledged.
-    if (vote.isTreeSuspect) this.markNoVote();
+    if (!vote.isHeld && epochs.current > 0) host.markNoVote(this.#ops.start(nothing));
     host.installSnapshot(this.#ops.start(adopt, then), source, aside);
   }
 

@@ -9,6 +9,9 @@ import { snapshotChunks } from './snapshot-chunks.ts';
 
 const chunkBytes = 1 << 20;
 
+/** Files that change within this time were probably changed by one command. */
+const sameMomentMs = 100;
+
 export class NodeFiles implements Files {
   list(dir: string): string[] {
     try {
@@ -58,6 +61,8 @@ export class NodeFiles implements Files {
     } catch (error) {
       // No space for a copy, so truncate in place: a full disk often causes a torn log, and must not prevent startup.
       if (!['ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '')) throw error;
+      // That would also cut the log in discarded-*, which may be the only copy of its tail.
+      if (fs.statSync(file).nlink > 1) throw error;
       withFile(file, 'r+', (fd) => {
         fs.ftruncateSync(fd, size);
         fs.fsyncSync(fd);
@@ -76,6 +81,13 @@ export class NodeFiles implements Files {
     fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL);
     this.sync(to);
     this.syncDir(path.dirname(to));
+  }
+
+  /** A copy may keep the modification time, and a chown of the directory changes the ctime of both files. */
+  isNewer(file: string, other: string): boolean {
+    const [a, b] = [fs.statSync(file), fs.statSync(other)];
+    const written = ({ birthtimeMs, mtimeMs }: fs.Stats): number => Math.max(birthtimeMs, mtimeMs);
+    return Math.max(written(a) - written(b), a.ctimeMs - b.ctimeMs) > sameMomentMs;
   }
 
   link(from: string, to: string): void {

@@ -66,6 +66,10 @@ export class PlannedFiles implements Files {
     this.#steps.push(() => this.#real.rename(from, to));
   }
 
+  isNewer(file: string, other: string): boolean {
+    return !this.#changed.has(file) && !this.#changed.has(other) && this.#real.isNewer(file, other);
+  }
+
   copy(from: string, to: string): void {
     this.#changed.set(to, this.#at(from));
     this.#steps.push(() => this.#real.copy(from, to));

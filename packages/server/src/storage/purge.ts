@@ -1,8 +1,10 @@
 // Purges old snapshots and logs, periodically or on demand. Only verified snapshots count toward the retain count.
 
-import { goodSnapshots, obsoleteFiles, purge, run } from '@corral/core';
+import { join } from 'node:path';
+import { goodSnapshots, isStandalone, obsoleteFiles, purge, run } from '@corral/core';
 import type { HistoryDirs } from '@corral/core';
 import { timerMs } from '../util/timers.ts';
+import { measureDisk, removeAside } from './disk-usage.ts';
 import { NodeStorage } from './node-storage.ts';
 import { promised } from './task.ts';
 import { snapshotsKeptMin } from './retention.ts';
@@ -30,12 +32,25 @@ export class Purger {
     const good = await promised<ReadonlySet<string>>((done) =>
       run(goodSnapshots(this.#storage, this.#dirs, this.#keep), done),
     );
-    return promised((done) => run(obsoleteFiles(this.#storage, this.#dirs, this.#keep, good), done));
+    const files = await promised<string[]>((done) =>
+      run(obsoleteFiles(this.#storage, this.#dirs, this.#keep, good), done),
+    );
+    return [...files, ...(await this.#oldDiscarded()).map((name) => join(this.#dirs.snapDir, name))];
   }
 
   /** Deletes old snapshots and transaction logs, and returns their paths. */
-  run(): Promise<readonly string[]> {
-    return promised((done) => run(purge(this.#storage, this.#dirs, this.#keep), done));
+  async run(): Promise<readonly string[]> {
+    const files = await promised<readonly string[]>((done) => run(purge(this.#storage, this.#dirs, this.#keep), done));
+    const names = await this.#oldDiscarded();
+    for (const name of names) await removeAside(this.#dirs, name);
+    return [...files, ...names.map((name) => join(this.#dirs.snapDir, name))];
+  }
+
+  /** Each leader failure may add one of these directories, and without autopurge nothing else deletes them. */
+  async #oldDiscarded(): Promise<string[]> {
+    const { asides } = await measureDisk(this.#dirs);
+    const discarded = asides.filter((one) => one.name.startsWith('discarded-') && !isStandalone(one));
+    return discarded.slice(0, -this.#keep).map(({ name }) => name);
   }
 }
 

@@ -1,0 +1,45 @@
+// Rules that depend on a real file system: file times and hard links.
+
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { NodeFiles } from './node-files.ts';
+import { Purger } from './purge.ts';
+
+function scratch() {
+  const dir = fs.mkdtempSync(join(tmpdir(), 'corral-kept-'));
+  onTestFinished(() => fs.rmSync(dir, { recursive: true }));
+  return (...names: string[]) => join(dir, ...names);
+}
+
+test('a restored log is newer than the list of logs, even with its old modification time', async () => {
+  const [at, files] = [scratch(), new NodeFiles()];
+  for (const name of ['log.1', 'backup', 'newestLog']) fs.writeFileSync(at(name), 'x');
+  await sleep(150);
+  expect(files.isNewer(at('log.1'), at('newestLog'))).toBe(false);
+  fs.cpSync(at('backup'), at('log.1'), { preserveTimestamps: true });
+  expect(files.isNewer(at('log.1'), at('newestLog'))).toBe(true);
+});
+
+test('a truncation leaves the linked log whole', () => {
+  const [at, files] = [scratch(), new NodeFiles()];
+  fs.writeFileSync(at('log.1'), 'head and tail');
+  files.link(at('log.1'), at('kept'));
+  files.truncate(at('log.1'), 4);
+  expect(['log.1', 'kept'].map((name) => fs.readFileSync(at(name), 'utf8'))).toEqual(['head', 'head and tail']);
+});
+
+test('a manual purge deletes only the oldest discarded histories of an ensemble', async () => {
+  const at = scratch();
+  const names = ['discarded-ca', 'differing-100000001', ...[1, 2, 3, 4].map((epoch) => `discarded-${epoch}00000002`)];
+  for (const [age, name] of names.entries()) {
+    fs.mkdirSync(at(name));
+    fs.writeFileSync(at(name, 'log.1'), 'x');
+    fs.utimesSync(at(name, 'log.1'), age, age);
+  }
+  const purger = new Purger({ snapDir: at(), logDir: at(), keep: 3 });
+  expect([await purger.plan(), await purger.run()]).toEqual([[at(names[2])], [at(names[2])]]);
+  expect(fs.readdirSync(at()).sort()).toEqual(names.toSpliced(2, 1).sort());
+});
