@@ -10,6 +10,8 @@ const checkMs = 1000;
 const releasedBytesMin = 8 << 20;
 /** Growth of the memory outside the tree that is worth a collection on a quiet server. */
 const growthBytesMin = 16 << 20;
+/** A collection is incremental, and frees its buffers in the background, so it may outlast a check. */
+const trimsPerCollection = 3;
 const quietUtilization = 0.25;
 /** The time between two collections on a quiet server grows with the heap, as their cost does. */
 const intervalMs = (heapBytes: number): number => Math.max(10_000, heapBytes / 5000);
@@ -59,8 +61,8 @@ function startCollection(): void {
   }
 }
 
-/** Starts collections as they become due. Returns a function that stops it. */
-export function collectGarbage(host: { readonly engine: Engine }): () => void {
+/** Starts collections as they become due, and calls `trim` after each. Returns a function that stops it. */
+export function collectGarbage(host: { readonly engine: Engine }, trim?: () => void): () => void {
   let loop = performance.eventLoopUtilization();
   const sample = (): MemorySample => {
     const { heldBytes, releasedBytes } = host.engine.inspect().tree.memory;
@@ -70,7 +72,13 @@ export function collectGarbage(host: { readonly engine: Engine }): () => void {
     return { now: performance.now(), otherBytes: residentBytes() - heldBytes, heapBytes, releasedBytes, utilization };
   };
   const schedule = new CollectionSchedule(sample());
-  const timer = setInterval(() => schedule.isDue(sample()) && startCollection(), checkMs).unref();
+  let trimsLeft = 0;
+  const timer = setInterval(() => {
+    if (trimsLeft-- > 0) trim?.();
+    if (!schedule.isDue(sample())) return;
+    startCollection();
+    trimsLeft = trimsPerCollection;
+  }, checkMs).unref();
   return () => clearInterval(timer);
 }
 

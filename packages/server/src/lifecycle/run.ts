@@ -6,6 +6,7 @@ import { isMainThread } from 'node:worker_threads';
 import { formatHostPort } from '@corral/protocol';
 import { ConfigError, loadConfig } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
+import { trimHeap } from '../host/trim-heap.ts';
 import { Logger } from '../logging/logger.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import { notifyReady } from './systemd-notify.ts';
@@ -91,6 +92,7 @@ async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEn
   try {
     let started: Started | undefined;
     await CorralServer.start({ ...loaded, env }, logger, {
+      trimHeap,
       beforeServing(server) {
         started = { server, recovery: new MemberRecovery(server.facts, () => server.stop(), logger) };
         server.facts.recovery = started.recovery;

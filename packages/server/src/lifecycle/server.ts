@@ -55,6 +55,8 @@ export interface StartOptions {
   readonly held?: HeldPorts;
   /** Runs after the state is restored and before the client port opens. */
   readonly beforeServing?: (server: CorralServer) => Promise<void>;
+  /** Runs after garbage collections. An embedded server has none: the allocator belongs to its application. */
+  readonly trimHeap?: () => void;
 }
 
 export class CorralServer {
@@ -102,6 +104,7 @@ export class CorralServer {
       server = new CorralServer({ ...loaded, usage }, logger, unlock, held, security);
       if (loaded.isNewId) writeMyId(config);
       await server.#open(beforeServing);
+      void server.ended.then(collectGarbage(server.host, options.trimHeap));
       return server;
     } catch (error) {
       if (server !== undefined) {
@@ -199,7 +202,6 @@ export class CorralServer {
     this.#history.start();
     this.#labels.start();
     host.start();
-    void this.ended.then(collectGarbage(host));
     this.#autopurge.start();
     this.facts.startedServing();
     this.#stopWatching = this.#security.start(this.#logger);
