@@ -17,14 +17,13 @@ const exceptions: Record<string, readonly string[]> = {
   'server/src/http/api/web/ui.ts': ['files of the console'],
   'server/src/config/load.ts': ['decoded on the next line'],
   'server/src/security/watched-files.ts': ['key stores may be binary; text is decoded below'],
-  'server/src/history/directory.ts': ['our own file'],
   'server/src/storage/label-files.ts': ['our own files'],
   'server/src/storage/last-restore.ts': ['our own file'],
 };
 
 function rawReads(source: string): number {
   // Elsewhere, a bare readFile is a parameter that returns decoded text.
-  const hasOwn = /\breadFile\b[^;]*'node:fs|'node:fs[^;]*\.readFile\(/.test(source);
+  const hasOwn = /\breadFile\b[^;]*('node:fs|snapshot-disk)|('node:fs|snapshot-disk)[^;]*\.readFile\(/.test(source);
   const read = hasOwn ? /\breadFile(Sync)?\(/ : /\b(readFileSync|(context|fs|promises)\.readFile)\(/;
   const isFine = /\b(decode(File|Text|Pem)|\w+MembersFile)\(|['`]\/proc\//;
   return source.split(/;\n/).filter((statement) => read.test(statement) && !isFine.test(statement)).length;

@@ -65,7 +65,7 @@ describe.each([false, true])('a standalone server grows to three (initialize: %s
       isDone = allServe(cluster, '/p4');
       stopAll(cluster);
       cluster.start();
-      cluster.pass(6000);
+      for (let waits = 0; waits < 60 && !allServe(cluster, '/p4'); waits++) cluster.pass(100);
       expect(allServe(cluster, '/p4'), `after ${steps} steps`).toBe(true);
     }
   });
@@ -104,11 +104,27 @@ describe.each([
   });
 });
 
+test('a SNAP keeps a lost value that the ensemble has overwritten since', () => {
+  const cluster = stoppedCluster(3);
+  cluster.start();
+  create(cluster, '/a');
+  const copy = copyFiles(cluster.node(2));
+  cluster.elect().connect().setData('/a', 'lost');
+  stopAll(cluster);
+  for (const sid of [2, 3]) replaceFiles(cluster.node(sid), copy);
+  cluster.start(2, 3);
+  for (const value of ['one', 'two']) cluster.elect().connect().setData('/a', value);
+  cluster.start(1);
+  cluster.pass(5000);
+  const kept = copyFiles(cluster.node(1), /discarded-/).map(([, bytes]) => new TextDecoder().decode(bytes));
+  expect(kept.join()).toContain('lost');
+});
+
 test('a SNAP keeps nothing of a member that only lagged', () => {
   const cluster = stoppedCluster(3);
   for (const node of cluster.nodes.values()) node.ensemble = { forceSnapshotSync: true };
   cluster.start();
-  create(cluster, '/a', '/a/b', '/c', '/stays');
+  create(cluster, '/a', '/a/b', '/c');
   stopAll(cluster);
   cluster.start(2, 3);
   const client = cluster.elect().connect();

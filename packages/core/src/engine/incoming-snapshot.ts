@@ -30,7 +30,7 @@ export function incomingSnapshot(
       state.snapshotDone({ zxid });
       return snapshotOf(state, options);
     },
-    supersedesLocal: () => supersedes(state.tree, local.tree),
+    supersedesLocal: (shared) => supersedes(state.tree, local.tree, shared),
     adopt: () => adopt(state),
   };
 }

@@ -8,8 +8,11 @@ import type { ReadView } from '../tree/read-view.ts';
 
 const systemPrefix = encodeText(`${systemPaths.zookeeper}/`);
 
-/** True if `later` has every node of `tree` in the same or a later version, or has created and deleted it. */
-export function supersedes(later: ReadView, tree: ReadView): boolean {
+/**
+ * True if the history of `later` includes the last change of `tree`: by the leader's word up to `shared`, or by a zxid in
+ * a node. A restored ensemble can use a zxid twice, so the version counters must agree too.
+ */
+export function supersedes(later: ReadView, tree: ReadView, shared = 0): boolean {
   const [ours, theirs] = [new SnapshotNode(), new SnapshotNode()];
   /** Finds a node in `later`, unless it was deleted or recreated, and loads both versions. */
   const match = (node: number): number => {
@@ -19,8 +22,9 @@ export function supersedes(later: ReadView, tree: ReadView): boolean {
   };
   const root = match(0);
   if (root < 0 || !isLater(theirs, ours)) return false;
-  /** The newest zxid that both trees show, and the newest creation of a persistent node that `later` lacks. */
-  let [shared, missing] = [0, 0];
+  const hasOtherAcl = (): boolean => ours.aversion > 0 && theirs.aversion > ours.aversion;
+  // A setACL leaves no zxid in its node, so it may be the last transaction.
+  let newest: number = hasOtherAcl() ? tree.lastZxid : 0;
   const parents: [node: number, other: number][] = [[0, root]];
   for (const [parent, laterParent] of parents) {
     let deletes = deletesOf(later, laterParent) - deletesOf(tree, parent);
@@ -29,22 +33,22 @@ export function supersedes(later: ReadView, tree: ReadView): boolean {
       const other = match(child);
       if (other < 0) {
         deletes--;
-        if (tree.kind(child) !== 'ephemeral') missing = Math.max(missing, ours.czxid);
         continue;
       }
       if (!isLater(theirs, ours)) return false;
-      shared = Math.max(shared, theirs.mzxid === ours.mzxid ? ours.mzxid : ours.czxid);
+      if (hasOtherAcl()) newest = tree.lastZxid;
       if (tree.cversion(child) !== 0 || tree.childCount(child) > 0) parents.push([child, other]);
     }
     if (deletes < 0) return false;
   }
-  // The deletions may be those of other nodes.
-  return missing <= shared || reaches(later, missing as Zxid, epochOf(tree.lastZxid));
+  for (const node of tree.all())
+    if (!isDerived(tree, node)) newest = Math.max(newest, tree.mzxid(node), tree.pzxid(node));
+  return newest <= shared || reaches(later, newest as Zxid, epochOf(tree.lastZxid));
 }
 
-/** True if the tree shows a transaction of `epoch` from `zxid` on, so that its history has all earlier ones too. */
+/** True if the tree shows `zxid` or a later transaction of `epoch`, so that its history has all earlier ones too. */
 function reaches(tree: ReadView, zxid: Zxid, epoch: number): boolean {
-  const isProof = (stamp: number): boolean => stamp >= zxid && epochOf(stamp as Zxid) === epoch;
+  const isProof = (stamp: number): boolean => stamp === zxid || (stamp > zxid && epochOf(stamp as Zxid) === epoch);
   if (isProof(tree.lastZxid)) return true;
   for (const node of tree.all())
     if (isProof(tree.czxid(node)) || isProof(tree.mzxid(node)) || isProof(tree.pzxid(node))) return true;

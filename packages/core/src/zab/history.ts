@@ -21,6 +21,7 @@ export function follows(zxid: Zxid, last: Zxid): boolean {
 /** A zxid with counter 0 marks the start of an epoch. No transaction has it. */
 export const isEpochStart = (zxid: Zxid): boolean => counterOf(zxid) === 0;
 
+const epochEndsMax = 64;
 const compactAt = 1024;
 const backoffMinMs = 1000;
 const backoffMaxMs = 30_000;
@@ -52,6 +53,8 @@ export class History {
   readonly #limits: HistoryLimits;
   #entries: (Entry | undefined)[] = [];
   #first = 0;
+  /** The last zxids of the most recent finished epochs, including evicted ones. */
+  #epochEnds: Zxid[] = [];
   #bytes = 0;
   /** The zxid before the oldest entry. Always `base <= last`. */
   base: Zxid;
@@ -108,6 +111,7 @@ export class History {
       zxid,
       last: this.last,
     });
+    if (zxid !== this.last + 1) this.#epochEnds = [...this.#epochEnds, this.last].slice(-epochEndsMax);
     this.#entries.push(entry);
     this.#bytes += entry.payload.length;
     this.last = zxid;
@@ -139,12 +143,18 @@ export class History {
     return this.at(index)?.zxid === zxid;
   }
 
+  /** True if this history is known to have gone through `zxid` in an earlier epoch, even if that entry is evicted. */
+  hasPassed(zxid: Zxid): boolean {
+    return zxid > zxidZero && this.#epochEnds.some((end) => end >= zxid && epochOf(end) === epochOf(zxid));
+  }
+
   /** Drops all entries after `zxid`. */
   cut(zxid: Zxid): void {
     invariant(zxid >= this.#committed, 'committed transactions are never truncated', {
       zxid,
       committed: this.#committed,
     });
+    this.#epochEnds = this.#epochEnds.filter((end) => end < zxid);
     const kept = this.indexAfter(zxid);
     for (let i = kept; i < this.length; i++) this.#bytes -= this.at(i)!.payload.length;
     this.#entries.length = this.#first + kept;
@@ -155,6 +165,7 @@ export class History {
   /** Empties the history after a snapshot at `base`. */
   reset(base: Zxid): void {
     this.#entries = [];
+    this.#epochEnds = [];
     this.#first = 0;
     this.#bytes = 0;
     if (base < this.#committed) this.#committed = this.#committedTxn;

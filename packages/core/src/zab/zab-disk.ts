@@ -197,8 +197,8 @@ export class ZabDisk {
     this.#parts.host.reload(op, () => reload.makeTarget());
   }
 
-  /** Replaces the local state with a leader's snapshot. */
-  install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void): void {
+  /** Replaces the local state with a leader's snapshot. `shared`: the leader has the local history up to this zxid. */
+  install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void, shared: Zxid = zxidZero): void {
     invariant(this.batches.idle, 'a history is not replaced while it is written', { zxid });
     const { host, app, divergence } = this.#parts;
     const { history, replacement, vote, epochs } = this.#local;
@@ -214,10 +214,12 @@ export class ZabDisk {
     const source = snapshot.source(zxid);
     // The tree does not show logged transactions that are not applied yet.
     const isTailKept =
-      this.#isFromThisLeader(app.applied) || (epochOf(zxid) === epochOf(history.last) && zxid >= history.last);
+      shared >= history.last ||
+      this.#isFromThisLeader(app.applied) ||
+      (epochOf(zxid) === epochOf(history.last) && zxid >= history.last);
     let aside: Aside | undefined;
     if (divergence.mustKeep) aside = { name: `differing-${zxidHex(history.last)}`, isSuspect: true };
-    else if (history.last !== zxidZero && !(isTailKept && snapshot.supersedesLocal()))
+    else if (history.last !== zxidZero && !(isTailKept && snapshot.supersedesLocal(shared)))
       aside = this.#aside('SNAP', zxid);
     // The snapshot erases the signs of a loss, but lacks the outstanding proposals that this server may have acknowledged.
     if (!vote.isHeld && epochs.current > 0) host.markNoVote(this.#ops.start(nothing));

@@ -55,8 +55,8 @@ export interface IncomingSnapshot {
   readonly config: EnsembleConfig | undefined;
   /** The received state as a snapshot file, named `zxid`. */
   source(zxid: Zxid): SnapshotSource;
-  /** True if the received tree has every change of the local one, or a later change in its place. Call after `source`. */
-  supersedesLocal(): boolean;
+  /** True if the received tree includes every change of the local one (state/supersedes.ts). Call after `source`. */
+  supersedesLocal(shared: Zxid): boolean;
   /** Makes the received snapshot the server's state. */
   adopt(): void;
 }

@@ -86,10 +86,12 @@ const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 /** Lists the set-aside data, and reports the volumes that are low on space. */
 export async function spaceFindings(dirs: HistoryDirs): Promise<Finding[]> {
   const usage = await measureDisk(dirs);
+  const logsOf = (name: string): string =>
+    dirs.logDir === dirs.snapDir ? '' : ` with its logs in ${path.join(dirs.logDir, name)}`;
   const asides = usage.asides.map((aside): Finding => ({
     level: 'note',
-    file: path.join(aside.snapBytes === 0 && aside.logBytes > 0 ? dirs.logDir : dirs.snapDir, aside.name),
-    text: `set-aside data, which takes ${mib(asideBytes([aside]))}: the server may delete it for space, unless you add .keep to its name`,
+    file: path.join(dirs.snapDir, aside.name),
+    text: `set-aside data, which takes ${mib(asideBytes([aside]))}${logsOf(aside.name)}: the server may delete it for space, unless you add .keep to its name`,
   }));
   const low = volumeStates(dirs, usage)
     .filter(({ isLow }) => isLow)

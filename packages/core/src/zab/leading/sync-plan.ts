@@ -32,6 +32,9 @@ export function planSync(history: History, last: number, committed: Zxid): SyncP
   return zxid >= history.base && history.continues(zxid) ? { kind: 'DIFF', after: zxid } : { kind: 'SNAP' };
 }
 
+/** The data of a SNAP that tells a Corral learner that the leader's history includes its last zxid. */
+export const includesLearner: Uint8Array = Uint8Array.of(1);
+
 /** Size of session id, cxid, zxid and time at the start of a transaction. */
 const beginningBytes = 28;
 

@@ -23,7 +23,14 @@ import { logLearner } from './learner-log.ts';
 import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import { isDiffTooLong } from './slow-learners.ts';
-import { beginningOf, planSync, snapshotBacklogMax, syncBacklogMax, writeCommitted } from './sync-plan.ts';
+import {
+  beginningOf,
+  includesLearner,
+  planSync,
+  snapshotBacklogMax,
+  syncBacklogMax,
+  writeCommitted,
+} from './sync-plan.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
@@ -114,7 +121,12 @@ export class Synchronizer {
         learner.cursor = app.applied;
         learner.snapshot = app.snapshot('stream');
         this.#sendActiveConfig(learner);
-        writePacket(out, packetTypes.snap, app.applied);
+        writePacket(
+          out,
+          packetTypes.snap,
+          app.applied,
+          learner.software === 'corral' && history.hasPassed(learner.lastZxid) ? includesLearner : null,
+        );
         break;
     }
     logLearner(this.#local, learner.sid, 'synchronised', 'info', 'synchronizing a learner', {

@@ -150,7 +150,7 @@ export class Learner implements Role {
     [packetTypes.leaderInfo, (learner, packet) => learner.#leaderInfo(packet)],
     [packetTypes.diff, (learner, packet) => learner.#diff(packet.zxid)],
     [packetTypes.trunc, (learner, packet) => learner.#synchronize('TRUNC').trunc(packet.zxid)],
-    [packetTypes.snap, (learner, packet) => learner.#synchronize('SNAP').snap(packet.zxid)],
+    [packetTypes.snap, (learner, packet) => learner.#synchronize('SNAP').snap(packet)],
     [packetTypes.proposal, (learner, packet) => learner.#proposal(packet.zxid, packet.data)],
     [packetTypes.commit, (learner, packet) => learner.#acceptance.commit(packet.zxid)],
     [packetTypes.inform, (learner, packet) => learner.#inform(packet.zxid, packet.data)],

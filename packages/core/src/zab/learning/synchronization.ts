@@ -4,6 +4,7 @@
 import { ProtocolError, epochOf, formatZxid, parseEnsembleConfig, parseRoster, readNewLeader } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, QuorumPacket, Zxid } from '@corral/protocol';
 import { historyIdStatus } from '../history-identity.ts';
+import { includesLearner } from '../leading/sync-plan.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Intake } from './intake.ts';
 import { enterEpoch, checkKeepsCommitted } from './learner-safety.ts';
@@ -70,9 +71,10 @@ export class Synchronization {
     this.#parts.node.leave(reason, this.#leader);
   }
 
-  snap(zxid: Zxid): void {
+  snap({ zxid, data }: QuorumPacket): void {
     this.#begin('SNAP');
-    const { disk, app, node } = this.#parts;
+    const { local, disk, app, node } = this.#parts;
+    const shared = data?.[0] === includesLearner[0] ? local.history.last : undefined;
     checkKeepsCommitted(this.#parts, this.#leader, zxid);
     const snapshot = app.receiveSnapshot();
     this.#intake.stream(snapshot, () => {
@@ -81,10 +83,15 @@ export class Synchronization {
       const { config } = snapshot;
       if (config !== undefined && config.version <= zxid) node.configuration.propose(config);
       this.#intake.waitFor((done) =>
-        disk.install(snapshot, zxid, () => {
-          this.#reached(zxid);
-          done();
-        }),
+        disk.install(
+          snapshot,
+          zxid,
+          () => {
+            this.#reached(zxid);
+            done();
+          },
+          shared,
+        ),
       );
     });
   }
