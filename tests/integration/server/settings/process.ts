@@ -227,7 +227,7 @@ export const processProofs: Proofs = {
   dataDirAutocreate: proof({ true: 'started', false: 'refused' }, alone(started)),
   purgeIntervalHours: proof({ 1: '3', 0: 'all' }, onFiles(writeSnapshots, snapshotsLeft)),
   historyRetainHours: proof({ 0: '3', 1: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
-  historyMaxSizeMb: proof({ 0: '3', 1: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
+  historyMaxSizeMb: proof({ 0: '3', 8: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
   snapRetainCount: proof({ 3: '3', 5: '5' }, onFiles(writeSnapshots, snapshotsLeft), { 'autopurge.purgeInterval': 1 }),
   preAllocSizeKb: proof(
     { 0: false, 1024: true },
