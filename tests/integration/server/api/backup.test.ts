@@ -1,15 +1,16 @@
 // Access control for snapshot downloads, and for the history after a restore.
 
-import { createReadStream, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
 import { asSuper, closedAcl, superDigest } from './operations.ts';
 
-vi.mock('node:fs', async (original) => {
-  const fs = await original<{ createReadStream: typeof createReadStream }>();
-  return { ...fs, createReadStream: vi.fn(fs.createReadStream) };
+vi.mock('node:fs/promises', async (original) => {
+  const fs = await original<{ open: typeof open }>();
+  return { ...fs, open: vi.fn(fs.open) };
 });
 
 const secret = { path: '/vault', data: Buffer.from('SECRET'), acl: closedAcl, flags: 0 };
@@ -56,12 +57,13 @@ describe.each(['/api/v1/storage/backup', '/commands/snapshot'])('%s gives a mere
 it('an unread snapshot leaks no file descriptor', async () => {
   await using server = await apiServer();
   const taken = await server.server.facts.takeSnapshot();
-  vi.mocked(createReadStream).mockClear();
+  vi.mocked(open).mockClear();
   const chunks = taken.read()[Symbol.asyncIterator]();
-  expect(createReadStream).not.toHaveBeenCalled();
+  expect(open).not.toHaveBeenCalled();
   await chunks.next();
-  expect(createReadStream).toHaveBeenCalledOnce();
+  expect(open).toHaveBeenCalledOnce();
   await chunks.return?.();
+  expect((await vi.mocked(open).mock.results[0].value).fd).toBe(-1);
 });
 
 describe('after a restore', () => {
