@@ -122,7 +122,8 @@ export class SessionHistory implements SessionProbe {
     }
     const address = this.parts.endpointOf(id) ?? connection.address;
     const visit = new ConnectionRecord(connection, address, now, this.outages, options.digest);
-    record.visits = [...record.visits.slice(1 - recentMax), visit];
+    // Unlike a spread, concat reserves no spare elements, which thousands of ended sessions would keep.
+    record.visits = record.visits.slice(1 - recentMax).concat(visit);
     record.visitCount++;
     this.#byConnection[id] = visit;
   }
@@ -137,7 +138,7 @@ export class SessionHistory implements SessionProbe {
 
   moved(id: SessionId, to: number, at: number): void {
     const record = this.#byId.get(id);
-    if (record !== undefined) record.moves = [...record.moves.slice(1 - recentMax), { at, to }];
+    if (record !== undefined) record.moves = record.moves.slice(1 - recentMax).concat({ at, to });
   }
 
   roleChanged(hasLeader: boolean, now: number): void {

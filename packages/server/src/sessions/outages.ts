@@ -58,7 +58,7 @@ export class Outages {
     const length = (outage: OutageRecord): number => Math.min(outage.to, now) - outage.from;
     const found = this.#kept.filter(({ to }) => to >= from);
     if (found.length > shownMax) found.sort((a, b) => length(b) - length(a)).length = shownMax;
-    return found.sort((a, b) => a.from - b.from);
+    return found.toSorted((a, b) => a.from - b.from);
   }
 
   /** Records an event loop stall if the timer is overdue. Queries call it first: they may run before the late timer. */
