@@ -32,7 +32,7 @@ export interface Mutant {
   /** The defect. */
   readonly meaning: string;
   readonly seenIn: string;
-  /** The first random run that finds it. NaN until `npm run sim:mutants` has recorded one. */
+  /** A random run that finds it. NaN until `npm run sim:mutants` has recorded one. */
   readonly seed: number;
   /** Number and name of the rule that this run breaks. */
   readonly rule: string;
