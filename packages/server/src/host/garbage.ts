@@ -13,6 +13,8 @@ const growthBytesMin = 16 << 20;
 /** A collection is incremental, and frees its buffers in the background, so it may outlast a check. */
 const trimsPerCollection = 3;
 const quietUtilization = 0.25;
+/** After a shorter lull, the collection would slow down the next burst. */
+const quietMs = 5000;
 /** The time between two collections on a quiet server grows with the heap, as their cost does. */
 const intervalMs = (heapBytes: number): number => Math.max(10_000, heapBytes / 5000);
 
@@ -30,6 +32,7 @@ export interface MemorySample {
 export class CollectionSchedule {
   #lowestBytes: number;
   #collected: MemorySample;
+  #busyAt = -Infinity;
 
   constructor(first: MemorySample) {
     this.#lowestBytes = first.otherBytes;
@@ -39,9 +42,10 @@ export class CollectionSchedule {
   /** True if a collection should start now. */
   isDue(sample: MemorySample): boolean {
     this.#lowestBytes = Math.min(this.#lowestBytes, sample.otherBytes);
+    if (sample.utilization >= quietUtilization) this.#busyAt = sample.now;
     const isDue =
       Math.abs(sample.releasedBytes - this.#collected.releasedBytes) >= releasedBytesMin ||
-      (sample.utilization < quietUtilization &&
+      (sample.now - this.#busyAt >= quietMs &&
         sample.otherBytes - this.#lowestBytes >= growthBytesMin &&
         sample.now - this.#collected.now >= intervalMs(sample.heapBytes));
     if (isDue) this.#collected = sample;

@@ -38,9 +38,8 @@ const fillBytesMin = 256 * 1024;
 const fillBytesMax = 1024 * 1024;
 /** Preallocation pauses above this average append size, where writing each block twice costs more than it saves. */
 const filledAppendBytesMax = 128 * 1024;
-/** A header update is a write of its own, so one is made only after this time, or this many skipped ones. */
+/** A header update is a write of its own, so one is made only after this time. */
 const headerEveryMs = 100;
-const headersSkippedMax = 64;
 const zeros = new Uint8Array(fillBytesMin);
 
 export class NodeLogFile implements LogFile {
@@ -64,7 +63,6 @@ export class NodeLogFile implements LogFile {
   /** The header update in flight. Never rejects. */
   #headerWrite: Promise<void> | undefined;
   #headerDue = 0;
-  #headersSkipped = 0;
   /** An I/O error from preallocation or a header update. Once set, every write fails with it. */
   #failure: Error | undefined;
 
@@ -120,9 +118,8 @@ export class NodeLogFile implements LogFile {
     if (this.#headerWrite !== undefined) return;
     const bytes = this.#stage === undefined ? header.slice() : this.#stage.setHeader(header, position);
     const now = performance.now();
-    if (bytes === undefined || (now < this.#headerDue && ++this.#headersSkipped < headersSkippedMax)) return;
+    if (bytes === undefined || now < this.#headerDue) return;
     this.#headerDue = now + headerEveryMs;
-    this.#headersSkipped = 0;
     this.#headerWrite = call((done) => fs.write(this.#fds.fill, bytes, 0, bytes.length, 0, done))
       .catch((error: unknown) => void (this.#failure ??= error as Error))
       .finally(() => (this.#headerWrite = undefined));
