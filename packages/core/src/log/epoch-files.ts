@@ -73,6 +73,9 @@ export function writeEpochFile(
   if (name !== historyIdFile) writeCopy(files, dir, name, value);
 }
 
+/** Call before repairing acceptedEpoch: afterward, nothing else shows that an epoch may be lost. */
+export const markNoVote = (files: Files, dir: string): void => writeCopy(files, dir, 'currentEpoch', copyMarks.noVote);
+
 function writeCopy(files: Files, dir: string, name: EpochFileName, value: number | string): void {
   files.writeDurably(`${dir}/${copyOf(name)}`, encodeText(String(value)));
 }
@@ -119,9 +122,8 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
   for (const name of files.list(dir)) if (epochFiles.includes(name)) files.sync(`${dir}/${name}`);
   files.syncDir(dir);
   if (!isNew) {
-    // Store the no-vote marker first: once acceptedEpoch is rewritten, nothing else shows that an epoch may be lost.
     const isRecorded = found.mark === copyMarks.noVote || (acceptedFile !== undefined && currentFile === undefined);
-    if (loss !== undefined && !isRecorded) writeCopy(files, dir, 'currentEpoch', copyMarks.noVote);
+    if (loss !== undefined && !isRecorded) markNoVote(files, dir);
     if (acceptedFile !== accepted || acceptedCopy !== accepted) writeEpochFile(files, dir, 'acceptedEpoch', accepted);
     if (acceptedFile !== accepted && acceptedCopy === accepted)
       notes.push(`${dir}/acceptedEpoch was ${acceptedFile ?? 'missing'}: epoch ${accepted} is restored from its copy`);

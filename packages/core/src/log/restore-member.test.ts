@@ -184,6 +184,15 @@ describe('a damaged history', () => {
     expect(crashes).toBe(9 + 3);
   });
 
+  test.each([1, 2, 3, 4, 5, 6])('has no vote if change %i of repairing acceptedEpoch is interrupted', (change) => {
+    put(`${snapDir}/acceptedEpoch`, new Uint8Array(0));
+    files.changesLeft = change;
+    expect(start).toThrow('the power fails');
+    files.changesLeft = Infinity;
+    const { isLost, current } = start().epochs;
+    expect(isLost || current < 0).toBe(true);
+  });
+
   test('does not overwrite what was set aside before under the same name', () => {
     damageLog();
     start({ asideName: 'damaged' });

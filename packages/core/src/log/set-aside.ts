@@ -6,7 +6,7 @@
 
 import { epochOf } from '@corral/protocol';
 import type { Epoch } from '@corral/protocol';
-import { epochMarks, readEpochCopy, readEpochFile, writeEpochFile } from './epoch-files.ts';
+import { epochMarks, markNoVote, readEpochCopy, readEpochFile, writeEpochFile } from './epoch-files.ts';
 import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { forgetNewestLog } from './newest-log.ts';
@@ -24,6 +24,7 @@ export function setAside(files: Files, dirs: HistoryDirs, name: string): void {
       files.read(`${snapDir}/${file}`, 0, files.size(`${snapDir}/${file}`)),
     );
   }
+  if (readable(files, snapDir, 'acceptedEpoch') !== promise) markNoVote(files, snapDir);
   writeEpochFile(files, snapDir, 'acceptedEpoch', promise);
   writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isBeingSetAside);
   move(files, dirs, free);
@@ -50,7 +51,7 @@ function move(files: Files, dirs: HistoryDirs, name: string): void {
   writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isSetAside);
 }
 
-/** Where to keep the history that a TRUNC or SNAP replaces. */
+/** The directory for the history that a TRUNC or SNAP replaces. */
 export interface Aside {
   readonly name: string;
   /** The history may be wrong or have gaps. All of its files are kept, and none stays in place. */

@@ -23,7 +23,7 @@ export interface RecoverOptions {
   readonly dryRun?: boolean;
 }
 
-/** How long to wait for runs that were started on the other machines at the same time. */
+/** Timeout for runs that were started on the other machines at the same time. */
 const concurrentRunsMs = 5000;
 
 type Member = Vote & History;
