@@ -255,12 +255,8 @@ export class Leader implements Role, Leading {
   }
 
   get deadline(): number {
-    let deadline = Math.min(
-      this.#phaseDeadline + this.local.diskAllowanceMs,
-      this.#nextPing,
-      this.#nextCheck,
-      this.#admission.deadline,
-    );
+    const phase = this.#phaseDeadline + this.local.diskAllowanceMs;
+    let deadline = Math.min(phase, this.#nextPing, this.#nextCheck, this.#admission.deadline);
     for (const learner of this.#learners.values()) deadline = Math.min(deadline, deadlineOf(learner, this.local));
     return deadline;
   }
