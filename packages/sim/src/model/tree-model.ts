@@ -261,6 +261,7 @@ export class TreeModel {
   }
 
   ephemeralsOf(session: bigint): string[] {
+    if (session === 0n) return []; // the owner of every persistent node
     return [...this.#states.keys()].filter((path) => this.at(path)?.owner === session);
   }
 
