@@ -10,8 +10,7 @@ import type { Random } from '../../generator/random.ts';
 
 /** Every value is a slice of this, so it costs nothing to make and does not compress. */
 const noise = randomBytes(32 * 2 ** 20);
-/** A server keeps the records of 10,000 ended sessions. At this rate, they are complete in the second tenth of 20 GiB. */
-const writesPerSession = 25;
+const writesPerSession = 100;
 const code = { connectionLoss: -4, noNode: -101, badVersion: -103, nodeExists: -110, sessionExpired: -112 } as const;
 const ephemeralSequential = 3;
 
