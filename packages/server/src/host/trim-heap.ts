@@ -1,7 +1,7 @@
 // glibc returns only the top of its heap to the system, so freed buffers below it stay resident, and the heap keeps the size
 // of its worst burst. malloc_trim releases those pages too. Node has no binding for it.
 
-import { loadKoffi } from '@corral/kerberos';
+import { libcFunction } from '@corral/kerberos';
 
 type Trim = (padBytes: number) => unknown;
 
@@ -9,7 +9,7 @@ let trim: Trim | undefined;
 
 function load(): Trim {
   try {
-    if (process.platform === 'linux') return loadKoffi().load(null).func('int malloc_trim(size_t)');
+    if (process.platform === 'linux') return libcFunction('int malloc_trim(size_t)');
   } catch {
     // koffi is optional, and musl has no malloc_trim.
   }
