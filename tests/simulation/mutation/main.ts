@@ -1,7 +1,7 @@
 // npm run mutate: mutation testing of the core. Each defect (an off-by-one bound, an inverted condition, a removed
 // call) faces random simulator runs, then the core's tests. Survivors are listed with their locations.
 //
-//   npm run mutate -- [--count 100] [--seed 1] [--only zab/election] [--runs 300]
+//   npm run mutate -- [--count 100] [--seed 1] [--only zab/election] [--runs 150]
 //
 // The seed chooses the defects; --runs is the number of simulated runs for each. --only may be repeated, and may name a
 // line: zab/quorum.ts:40.
