@@ -34,7 +34,7 @@ const layers = {
   'protocol/src': 'base checksums jute paths names sasl client quorum admin',
   'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
   'core/src/pipeline': 'keeper-format connection context requests writes keeper clients',
-  'server/src': `checksums text.ts admin-client util logging config cluster security storage data-tools history net threads host
+  'server/src': `platform checksums text.ts admin-client util logging config cluster security storage data-tools history net threads host
     metrics tracing sessions status backfill four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',
   'server/src/http/api': 'common web session context tree operations changes events handlers',
@@ -43,6 +43,8 @@ const layers = {
   'testing/src': 'time faults machine network servers api',
   'shell/src': 'text session commands interpreter',
   'cli/src': 'lib diagram connection nodes admin-client ensemble transfer commands',
+  'console/src': `preferences.ts router.ts paths.ts format.ts strings ui api clients recipes tree search space sessions
+    watches log overview storage cluster access settings shell explorer help pages.ts frame`,
   'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults
     procedures run wire scenario lab`,
 };
@@ -149,7 +151,7 @@ module.exports = {
           '^packages/shell/src/explanations\\.ts$',
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/security/authority\\.ts$',
-          '^packages/server/src/(cluster/index|history/index|history/moment)\\.ts$',
+          '^packages/server/src/(platform/index|cluster/index|history/index|history/moment)\\.ts$',
           '^packages/server/src/(embedded|text)\\.ts$',
           '^packages/sim/src/events\\.ts$',
           '(?<!^packages)/testing/',

@@ -3,8 +3,8 @@
 import type { Identity } from '@corral/api';
 import { api, can } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
+import { SessionLink } from '../clients/link.tsx';
 import { formatCount, formatTime } from '../format.ts';
-import { SessionLink } from '../sessions/link.tsx';
 import { t, tokens, views } from '../strings/access.ts';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';

@@ -2,8 +2,8 @@
 
 import type { Decision, Txn } from '@corral/api';
 import { api, me, nullOn } from '../api/client.ts';
+import { SessionLink } from '../clients/link.tsx';
 import { formatDuration, formatTime } from '../format.ts';
-import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { kinds, t } from '../strings/log.ts';
 import { Dialog } from '../ui/dialog.tsx';

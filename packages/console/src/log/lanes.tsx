@@ -1,9 +1,9 @@
 // The transactions on the screen over time, with one lane for each client.
 
 import type { Txn } from '@corral/api';
+import { clientName } from '../clients/link.tsx';
 import { formatClock } from '../format.ts';
 import { linkWith, setParams } from '../router.ts';
-import { clientName } from '../sessions/link.tsx';
 import { kinds, t } from '../strings/log.ts';
 import { toneOf } from './rows.tsx';
 

@@ -1,9 +1,9 @@
 // A transaction as a row of a table.
 
 import type { Change, Txn } from '@corral/api';
+import { SessionLink } from '../clients/link.tsx';
 import { formatBytes, formatClock } from '../format.ts';
 import { link, linkWith } from '../router.ts';
-import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { kinds, t } from '../strings/log.ts';
 import { Ago } from '../ui/ago.tsx';

@@ -1,8 +1,8 @@
 // The recent elections and member changes, for the pages Overview and Cluster.
 
+import { health } from '../api/health.ts';
+import type { Health } from '../api/health.ts';
 import { formatClock } from '../format.ts';
-import { health } from '../frame/health.tsx';
-import type { Health } from '../frame/health.tsx';
 import { events, t } from '../strings/health.ts';
 import { Ago } from '../ui/ago.tsx';
 import type { Tone } from '../ui/layout.tsx';

@@ -3,10 +3,10 @@
 import { baseName, parentPath } from '@corral/protocol';
 import { useEffect, useState } from 'preact/hooks';
 import { api, nullOn } from '../api/client.ts';
+import { SessionLink } from '../clients/link.tsx';
 import { formatCount, formatDuration } from '../format.ts';
 import { joined } from '../paths.ts';
 import { link } from '../router.ts';
-import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { doubts, recipeNames, t } from '../strings/recipes.ts';
 import { Badge, Card, Facts, PathLink } from '../ui/layout.tsx';

@@ -1,7 +1,7 @@
 // The wait-for graph as a picture: sessions are round boxes, and locks are square ones.
 
 import { useState } from 'preact/hooks';
-import { clientName } from '../sessions/link.tsx';
+import { clientName } from '../clients/link.tsx';
 import { t } from '../strings/recipes.ts';
 import { Card, Notice } from '../ui/layout.tsx';
 import { visible } from '../ui/safe.tsx';

@@ -3,6 +3,7 @@
 import type { RouteOutput, SessionSummary } from '@corral/api';
 import { api } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
+import { SessionLink } from '../clients/link.tsx';
 import { formatCount, formatDuration, formatTime } from '../format.ts';
 import { route } from '../router.ts';
 import { common } from '../strings/common.ts';
@@ -14,7 +15,6 @@ import { usePaged } from '../ui/load.ts';
 import { PagedTable } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
 import { Autopsy } from './autopsy.tsx';
-import { SessionLink } from './link.tsx';
 import { LostNodes } from './lost-nodes.tsx';
 import { Client, Ending, Unheard } from './words.tsx';
 

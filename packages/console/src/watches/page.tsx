@@ -2,9 +2,9 @@
 
 import type { RouteOutput } from '@corral/api';
 import { api } from '../api/client.ts';
+import { SessionLink } from '../clients/link.tsx';
 import { formatCount } from '../format.ts';
 import { link, route } from '../router.ts';
-import { SessionLink } from '../sessions/link.tsx';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
 import { groupings, kinds, t } from '../strings/watches.ts';

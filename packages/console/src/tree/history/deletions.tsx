@@ -3,9 +3,9 @@
 import type { Deletion, RouteOutput } from '@corral/api';
 import { useState } from 'preact/hooks';
 import { api, can } from '../../api/client.ts';
+import { SessionLink } from '../../clients/link.tsx';
 import { formatCount } from '../../format.ts';
 import { linkWith, route, setParams } from '../../router.ts';
-import { SessionLink } from '../../sessions/link.tsx';
 import { common } from '../../strings/common.ts';
 import { ages, deletionKinds, orders, t } from '../../strings/history.ts';
 import { Ago } from '../../ui/ago.tsx';

@@ -1,8 +1,8 @@
 // The part of a restore plan that tells whose deletes it reverts, and lets the user correct that.
 
 import type { RestorePlan } from '@corral/api';
+import { SessionLink } from '../../clients/link.tsx';
 import { formatCount } from '../../format.ts';
-import { SessionLink } from '../../sessions/link.tsx';
 import { leftOutReasons, t } from '../../strings/history.ts';
 import { Notice } from '../../ui/layout.tsx';
 import { Safe } from '../../ui/safe.tsx';

@@ -4,9 +4,9 @@
 import type { Revision, RouteOutput } from '@corral/api';
 import { useState } from 'preact/hooks';
 import { api, can } from '../../api/client.ts';
+import { SessionLink } from '../../clients/link.tsx';
 import { formatTime } from '../../format.ts';
 import { link, route, setParams } from '../../router.ts';
-import { SessionLink } from '../../sessions/link.tsx';
 import { common } from '../../strings/common.ts';
 import { causes, t } from '../../strings/history.ts';
 import { Ago } from '../../ui/ago.tsx';

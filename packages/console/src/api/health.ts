@@ -1,0 +1,26 @@
+// The health of the ensemble, which the frame polls and pages read.
+
+import type { RouteOutput } from '@corral/api';
+import { signal } from '@preact/signals';
+import { reloadFailed } from '../ui/load.ts';
+import { api, can, isProblem } from './client.ts';
+
+export type Health = RouteOutput<'GET /health'>;
+
+/** The ensemble's health as last polled; undefined before the first response, and after a failed request. */
+export const health = signal<Health | undefined>(undefined);
+
+/** Timeout of the health request. Without it, a stalled server's last state would stay on the screen. */
+const timeoutMs = 15_000;
+
+export const isServing = ({ ensemble }: Health): boolean =>
+  ensemble.members.every(({ isSelf, state }) => !isSelf || state === 'serving');
+
+/** Updates `health`, and retries failed views once the server serves again. */
+export async function checkHealth(): Promise<void> {
+  const now = can('read')
+    ? await api('GET /health', {}, AbortSignal.timeout(timeoutMs)).catch(() => undefined)
+    : undefined;
+  health.value = now;
+  if (now && isServing(now)) reloadFailed((error) => isProblem(error, 'Unavailable', 'ConnectionLoss'));
+}
