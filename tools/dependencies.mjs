@@ -3,6 +3,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { npmCommand } from './npm.mjs';
 
 /** @param {string} name */
 const read = (name) => readFileSync(new URL(name, import.meta.url), 'utf8');
@@ -42,7 +43,7 @@ process.exitCode = problems.length === 0 ? 0 : 1;
 if (process.argv.includes('--sbom')) {
   const args = ['sbom', '--sbom-format', 'cyclonedx', '--package-lock-only'];
   /** @type {{ components: { 'bom-ref': string }[], dependencies: { ref: string, dependsOn: string[] }[] }} */
-  const bom = JSON.parse(execFileSync('npm', args, { encoding: 'utf8', maxBuffer: 1 << 26 }));
+  const bom = JSON.parse(execFileSync(...npmCommand(args), { encoding: 'utf8', maxBuffer: 1 << 26 }));
   const refs = new Set([packages[''], ...shipped].map(({ name, version }) => `${name}@${version}`));
   const components = bom.components.filter((one) => refs.has(one['bom-ref']));
   const dependencies = bom.dependencies

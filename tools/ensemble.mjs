@@ -1,7 +1,11 @@
 // `npm run ensemble -- [--base-port 2181] [--data ./data]`: an alias of `corral dev --nodes 3 --persist ./data`.
 
+import { join } from 'node:path';
+import { hasLostParent } from '../packages/server/dist/platform/index.js';
+
+const command = join('node_modules', '.bin', 'corral');
 const flags = process.argv.splice(2).map((flag) => flag.replace(/^--data(?==|$)/, '--persist'));
-process.argv.push('dev', '--nodes', '3', '--persist', 'data', '--command-name', 'node_modules/.bin/corral', ...flags);
+process.argv.push('dev', '--nodes', '3', '--persist', 'data', '--command-name', command, ...flags);
 
 // npm forwards the Ctrl-C that this process has already received. Only a later one means "stop at once".
 let firstSignalAt = Infinity;
@@ -14,7 +18,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
 // npm and its shell can exit without a signal to this process.
 const parent = process.ppid;
 setInterval(() => {
-  if (process.ppid !== parent && firstSignalAt === Infinity) process.kill(process.pid, 'SIGTERM');
+  if (hasLostParent(parent) && firstSignalAt === Infinity) process.emit('SIGTERM', 'SIGTERM');
 }, 500).unref();
 
 await import('../packages/cli/dist/main.js');

@@ -5,6 +5,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { npmCommand } from './npm.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** @param {string[]} parts */
@@ -29,7 +30,7 @@ if (installed < modified(at('package-lock.json')) || !hasCompiler) {
   console.log('Installing packages (npm ci) ...');
   // These override NODE_ENV=production and npm's `omit` setting.
   const include = ['--include=dev', '--include=optional'];
-  if (!(await succeeds('npm', ['ci', ...include, '--no-audit', '--no-fund', '--loglevel=error'])))
+  if (!(await succeeds(...npmCommand(['ci', ...include, '--no-audit', '--no-fund', '--loglevel=error']))))
     fail('npm ci failed');
 }
 if (!existsSync(at('packages', 'server', 'dist', 'index.js'))) console.log('Compiling ...');

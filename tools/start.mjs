@@ -5,9 +5,10 @@
 import { spawn } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { relative, resolve } from 'node:path';
+import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { apartFromTerminal, hasLostParent, requestStop } from '../packages/server/dist/platform/index.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const corral = fileURLToPath(new URL('../packages/cli/bin/corral.js', import.meta.url));
@@ -28,10 +29,10 @@ if (
   args.push('--admin-port', String(adminPort));
 }
 
-// Detached: Ctrl-C reaches this process only, and is passed on once. npm may send the same signal again.
+// Ctrl-C reaches this process only, and is passed on once. npm may send the same signal again.
 const server = spawn(process.execPath, [corral, 'server', ...args], {
   cwd: root,
-  detached: true,
+  ...apartFromTerminal(),
   env: { ...env, LOG_FORMAT: 'json' },
   stdio: ['ignore', 'pipe', 'pipe'],
 });
@@ -41,7 +42,7 @@ let lastSignalAt = -Infinity;
 const forward = (signal) => () => {
   if (performance.now() - lastSignalAt < 800) return;
   lastSignalAt = performance.now();
-  server.kill(signal);
+  if (server.pid !== undefined && (server.exitCode ?? server.signalCode) === null) void requestStop(server.pid, signal);
 };
 process.on('SIGINT', forward('SIGINT'));
 process.on('SIGTERM', forward('SIGTERM'));
@@ -50,7 +51,7 @@ process.on('SIGHUP', forward('SIGTERM'));
 // npm and its shell can exit without a signal to this process.
 const parent = process.ppid;
 const watch = setInterval(() => {
-  if (process.ppid === parent) return;
+  if (!hasLostParent(parent)) return;
   clearInterval(watch);
   forward('SIGTERM')();
 }, 500);
@@ -121,18 +122,19 @@ function welcome() {
   facts.welcomed = true;
   const port = facts.address.slice(facts.address.lastIndexOf(':') + 1);
   const at = port === '2181' ? '' : ` -s 127.0.0.1:${port}`;
+  const command = join('node_modules', '.bin', 'corral');
   const shownDir = relative(process.cwd(), facts.dataDir);
   const lines = ['', 'Corral is running.', '', `  clients   ${facts.address}`];
   if (facts.console !== '') lines.push(`  console   ${facts.console}`);
   for (const url of facts.adminUrls) lines.push(`  admin     ${url}/commands  (metrics: ${url}/metrics)`);
   lines.push(
-    `  data      ${shownDir.startsWith('..') ? facts.dataDir : `./${shownDir}`}`,
+    `  data      ${shownDir.startsWith('..') || isAbsolute(shownDir) ? facts.dataDir : `.${sep}${shownDir}`}`,
     '  stop      Ctrl-C; the data stays',
     '',
     'Try it in another terminal:',
     '',
-    `  node_modules/.bin/corral${at} create /hello world`,
-    `  node_modules/.bin/corral${at} get /hello`,
+    `  ${command}${at} create /hello world`,
+    `  ${command}${at} get /hello`,
     '',
   );
   console.log(lines.join('\n'));

@@ -3,16 +3,17 @@
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { parts, partsOf } from '../tests/tiers.mjs';
+import { npmCommand } from './npm.mjs';
 
 const args = process.argv.slice(2);
-const selects = args.some((arg) => /^(--project|(\.\/)?(tests|examples)\b)/.test(arg));
+const selects = args.some((arg) => /^(--project|(\.[\\/])?(tests|examples)\b)/.test(arg));
 const projects = selects ? [] : partsOf('quick').map((name) => `--project=${name}`);
 
 // Node parses these certificates at every start, which takes 0.2 s, and the tests start it thousands of times. npm does
 // not need them if it has a cafile.
 const { NODE_EXTRA_CA_CERTS: certificates, ...others } = process.env;
 const isSpare =
-  certificates && execFileSync('npm', ['config', 'get', 'cafile'], { encoding: 'utf8' }).trim() !== 'null';
+  certificates && execFileSync(...npmCommand(['config', 'get', 'cafile']), { encoding: 'utf8' }).trim() !== 'null';
 const env = { ...(isSpare ? others : process.env), ...(certificates && { SAVED_NODE_EXTRA_CA_CERTS: certificates }) };
 
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=./tools/test/reporter.mjs'];

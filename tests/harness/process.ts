@@ -51,6 +51,7 @@ export function ended(child: ChildProcess): Promise<[code: number | null, signal
   });
 }
 
+const hasGroups = process.platform !== 'win32';
 const live = new Set<ChildProcess>();
 
 /** Starts a long-running child in its own process group; every one still alive dies with this process. */
@@ -61,7 +62,7 @@ export function start(
 ): ChildProcessWithoutNullStreams;
 export function start(command: string, args: readonly string[], options: SpawnOptions): ChildProcess;
 export function start(command: string, args: readonly string[], options: SpawnOptions = {}): ChildProcess {
-  const child = spawn(command, args, { ...options, detached: true });
+  const child = spawn(command, args, { ...options, detached: hasGroups });
   live.add(child);
   child.once('exit', () => live.delete(child));
   child.once('error', () => live.delete(child));
@@ -71,7 +72,7 @@ export function start(command: string, args: readonly string[], options: SpawnOp
 export function killGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
   try {
-    process.kill(-child.pid, signal);
+    process.kill(hasGroups ? -child.pid : child.pid, signal);
   } catch (error) {
     if (!hasCode(error, 'ESRCH')) throw error;
   }

@@ -3,7 +3,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { apacheClasspath } from './apache.ts';
 import { corral } from './places.ts';
 import { freePorts } from './ports.ts';
@@ -124,7 +124,7 @@ export class Server {
     const all: Settings = {
       clientPort: this.port,
       clientPortAddress: this.address,
-      dataDir: this.dataDir,
+      dataDir: this.dataDir.replaceAll(sep, '/'),
       'admin.serverAddress': this.address,
       'admin.serverPort': this.adminPort,
       ...this.settings,

@@ -5,6 +5,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writ
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
+import { npmCommand } from '../npm.mjs';
 import { bundle, commonJsInputOf, inputOf } from './bundle.mjs';
 import { inWorkspace, manifestOf, packageOf, published, root } from './packages.mjs';
 import { copyTypes } from './types.mjs';
@@ -57,7 +58,7 @@ export async function pack(release, target) {
     for (const name of readdirSync(target)) if (earlier.test(name)) rmSync(join(target, name));
     const args = ['pack', '--json', '--pack-destination', target, ...published.map(({ name }) => `./${name}`)];
     /** @type {{ filename: string, size: number, unpackedSize: number, entryCount: number }[]} */
-    const tarballs = JSON.parse(execFileSync('npm', args, { cwd: work, encoding: 'utf8' }));
+    const tarballs = JSON.parse(execFileSync(...npmCommand(args), { cwd: work, encoding: 'utf8' }));
     for (const { filename, size, unpackedSize, entryCount } of tarballs)
       console.log(`${join(target, filename)}: ${kB(size)}, unpacked ${kB(unpackedSize)} in ${entryCount} files`);
     return tarballs.map(({ filename }) => join(target, filename));

@@ -7,7 +7,7 @@ import { exitCodes } from './lib/exit-codes.ts';
 import { withNameLookups } from './connection/name-lookups.ts';
 import { ownCommand } from './lib/own-command.ts';
 
-const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh|js))?$/.exec(basename(path))?.[1];
+const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh|m?js))?$/.exec(basename(path))?.[1];
 
 // Acts as zkCli or zkServer when invoked under that name. In a container, the name is the entry point's first argument.
 const nameAt = scriptOf(process.argv[1]) === undefined && scriptOf(process.argv[2]) !== undefined ? 2 : 1;
@@ -48,6 +48,7 @@ function processContext(): Context {
 
 async function serve(): Promise<number> {
   const { server, zkServer } = await import('./commands/server/server.ts');
+  (await import('@corral/server/platform')).acceptStopRequests();
   const service = { command: ownCommand(), cwd: process.cwd(), context: processContext() };
   return calledAs === 'zkServer' ? zkServer({ ...service, argv }) : server({ ...service, argv: argv.slice(1) });
 }

@@ -14,6 +14,7 @@ const unpublished = [
   '@corral/server/embedded',
   '@corral/server/history',
   '@corral/server/moment',
+  '@corral/server/platform',
   '@corral/server/text',
 ];
 

@@ -63,7 +63,7 @@ it('directories with long names are locked too', async () => {
   const long = join(dir, 'x'.repeat(120), 'y'.repeat(120));
   mkdirSync(long, { recursive: true });
   const release = await lockDataDirs([long]);
-  expect(await dataDirHolder(long)).toEqual(process.platform === 'linux' ? { pid: process.pid } : undefined);
+  expect(await dataDirHolder(long)).toEqual({ pid: process.pid });
   release();
 });
 

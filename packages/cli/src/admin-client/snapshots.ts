@@ -3,7 +3,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { constants, createWriteStream, existsSync } from 'node:fs';
-import { copyFile, link, lstat, rename, rm, stat } from 'node:fs/promises';
+import { copyFile, link, lstat, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -13,6 +13,7 @@ import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
 import { askCommand, hexOf, readAnswer, reasonOf, sendCommand } from '@corral/server/cluster';
+import { renameFile } from '@corral/server/platform';
 import { UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
 
@@ -70,7 +71,7 @@ export async function saveSnapshot(
     const { nodes, lastZxid } = facts.summary;
     const zxid = lastZxid === undefined ? reported : `0x${lastZxid.toString(16)}`;
     const file = isDir ? join(directory, `snapshot.${reported.replace(/^0x/, '')}`) : target;
-    if (replace) await rename(partial, file);
+    if (replace) await renameFile(partial, file);
     // If the target directory already has a valid snapshot with this zxid, keep it: it holds the same state.
     else if (!isDir || !isWhole(file)) await keepAs(file, partial).catch(refuseToReplace(file));
     return { file, zxid, nodes, bytes: (await stat(file)).size };

@@ -2,9 +2,10 @@
 
 import { randomUUID } from 'node:crypto';
 import { fsync } from 'node:fs';
-import { open, realpath, rename, rm, stat } from 'node:fs/promises';
+import { open, realpath, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { renameFile } from '@corral/server/platform';
 import { hasCode } from './exit-codes.ts';
 
 /** `mode` applies only to a new file. Follows symlinks, and writes directly to devices and pipes. */
@@ -25,7 +26,7 @@ export async function writeAtomically(path: string, text: string, { mode = 0o666
     } finally {
       await output.close();
     }
-    if (isPlain) await rename(written, file);
+    if (isPlain) await renameFile(written, file);
   } catch (error) {
     if (isPlain) await rm(written, { force: true }).catch(() => undefined);
     // Report the caller's path, not that of the temporary file.

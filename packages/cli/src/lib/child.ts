@@ -2,10 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { statSync } from 'node:fs';
 import { constants } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { findCommand, invocationOf, isWindows, killTree, shellInvocation } from '@corral/server/platform';
+import type { Invocation } from '@corral/server/platform';
 import { UsageError } from './exit-codes.ts';
 import { graceMs, spawnGuarded } from './child-guard.ts';
 
@@ -61,17 +61,25 @@ export function commandOf(words: readonly string[], otherwise = ''): readonly st
 
 /** Resolves to the exit code, or to 128 plus the number of the signal that killed the command. */
 export async function runChild(words: readonly string[], options: ChildOptions): Promise<number> {
-  const { signal, input } = options;
-  const env = { ...options.env };
+  return run(invocationOf(words, options.env), options);
+}
+
+/** Like `runChild`, for a line of the system's shell. `args` are appended to it as literal words. */
+export async function runScript(script: string, args: readonly string[], options: ChildOptions): Promise<number> {
+  return run(shellInvocation(script, args, options.env), options);
+}
+
+async function run({ words, env, ...quoting }: Invocation, { signal, input }: ChildOptions): Promise<number> {
+  // Windows itself kills the children of a Node process that dies.
+  const isGuarded = signal !== undefined && !isWindows();
   const stdio = [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'] as const;
   // On a terminal, Ctrl-C already reaches all processes of the command. Otherwise it gets its own process group, so
   // that losing the lock stops a whole pipeline.
-  const isGroup = signal !== undefined && !isAtTerminal();
-  if (signal !== undefined) refuseUnknown(words[0], env);
-  const { child, dismiss } =
-    signal === undefined
-      ? { child: spawn(words[0], words.slice(1), { stdio: [...stdio], env }), dismiss: () => undefined }
-      : spawnGuarded(words, { stdio, env, isGroup });
+  const isGroup = isGuarded && !isAtTerminal();
+  if (isGuarded) refuseUnknown(words[0], env);
+  const { child, dismiss } = isGuarded
+    ? spawnGuarded(words, { stdio, env, isGroup })
+    : { child: spawn(words[0], words.slice(1), { stdio: [...stdio], env, ...quoting }), dismiss: () => undefined };
   if (input !== undefined) {
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(input);
@@ -91,11 +99,9 @@ export async function runChild(words: readonly string[], options: ChildOptions):
 const isAtTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
 
 /** Searches PATH first, because the wrapper shell would print its own error for a missing command. */
-function refuseUnknown(command: string, { PATH = '/bin:/usr/bin' }: NodeJS.ProcessEnv): void {
-  const files = command.includes('/') ? [command] : PATH.split(':').map((directory) => join(directory || '.', command));
-  const found = files.flatMap((file) => statSync(file, { throwIfNoEntry: false }) ?? []);
-  if (found.some((stat) => stat.isFile() && (stat.mode & 0o111) !== 0)) return;
-  throw new NotStarted(command, notStarted[found.length > 0 ? 'EACCES' : 'ENOENT']!);
+function refuseUnknown(command: string, env: NodeJS.ProcessEnv): void {
+  const found = findCommand(command, env);
+  if ('error' in found) throw new NotStarted(command, notStarted[found.error]!);
 }
 
 function endOf(child: ChildProcess, command: string): Promise<number> {
@@ -125,6 +131,7 @@ class ProcessGroup {
   /** Signals the child or its process group. Returns false if no process is left. */
   kill(name: NodeJS.Signals | 0): boolean {
     if (name !== 0 && ending.includes(name)) this.#lastSignal = name;
+    if (isWindows() && name !== 0) return killTree(this.#child);
     if (!this.#isGroup || this.#child.pid === undefined) return this.#child.kill(name);
     try {
       return process.kill(-this.#child.pid, name);

@@ -1,7 +1,7 @@
 // Copies missing history from one member into the kept files, newest first and one snapshot interval at a time, for as
 // long as the disk budget would retain it.
 
-import { fsync, renameSync } from 'node:fs';
+import { fsync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,6 +10,7 @@ import { extendKept, keptDirs, logFileHeader, logFileName, planDisk, snapshotFil
 import type { MeasuredFile } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
+import { renameFileSync } from '../platform/index.ts';
 import { recordAt } from '../history/continuity.ts';
 import type { LocalArchive } from '../history/cursor.ts';
 import { measureDisk } from '../storage/disk-usage.ts';
@@ -159,7 +160,7 @@ export class Transfer {
       const bytes = await onSnapshotDisk(() => finish(temporary, new Date(modified)));
       // Synchronous, so that the role cannot end between the check and the rename.
       this.#checkRole();
-      renameSync(temporary, file);
+      renameFileSync(temporary, file);
       this.bytes += bytes;
       disk.meter?.appended(bytes);
     } finally {

@@ -180,7 +180,7 @@ class RepairPlan {
 
   #logsAfter(file: string): string[] {
     const logs = logFilesIn(this.#files.list(this.#dirs.logDir)).map(({ name }) => path.join(this.#dirs.logDir, name));
-    return logs.slice(logs.indexOf(file) + 1);
+    return logs.slice(logs.indexOf(path.normalize(file)) + 1);
   }
 
   /** Describes the upper bound of the loss: the last zxid that is still readable. */

@@ -27,8 +27,9 @@ export const epochFileNames = ['acceptedEpoch', 'currentEpoch'] as const;
 export const epochFilesIn = (files: Files, snapDir: string): string[] =>
   files.list(snapDir).filter((name) => /^(accepted|current)Epoch(\.copy)?$/.test(name));
 
+/** The core splits paths at a slash, also on Windows. */
 export const initializeFileOf = ({ dataDir, dataLogDir }: DataDirectories): string =>
-  path.resolve(dataLogDir ?? dataDir, 'initialize');
+  `${path.resolve(dataLogDir ?? dataDir)}/initialize`;
 
 /** An empty state for a trial recovery. The real settings are unknown; `extendedTypes` preserves TTL nodes. */
 export const newState = (): RestoredState =>

@@ -12,6 +12,8 @@ import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isListening, isUnbound, openSocketDir, startTicksOf } from '../platform/index.ts';
+import type { SocketDir } from '../platform/index.ts';
 import { errorCode, temporaryName } from './node-files.ts';
 
 const prefix = 'corral-lock.';
@@ -20,8 +22,6 @@ const tries = 5;
 const backoffMsMax = 200;
 /** Timeout for reading the holder's pid. A busy or suspended server does not reply, but still holds the lock. */
 const queryTimeoutMs = 1000;
-/** Maximum length of a Unix socket path. */
-const pathBytesMax = 103;
 
 export class DataDirInUse extends Error {
   constructor(dir: string) {
@@ -36,7 +36,7 @@ export class DataDirInUse extends Error {
  */
 export async function lockDataDir(dir: string): Promise<(() => void) | undefined> {
   for (let left = tries; left > 0; left--) {
-    const lockDir = openLockDir(dir);
+    const lockDir = openSocketDir(dir);
     if (lockDir === undefined) return undefined;
     try {
       if (await isAnyHeld(lockDir)) throw new DataDirInUse(dir);
@@ -84,11 +84,11 @@ export interface DataDirHolder {
 /** The server that holds the lock. Null if there is none; undefined if locking is unsupported. */
 export async function dataDirHolder(dir: string): Promise<DataDirHolder | null | undefined> {
   if (!fs.existsSync(dir)) return null;
-  const lockDir = openLockDir(dir);
+  const lockDir = openSocketDir(dir);
   if (lockDir === undefined) return undefined;
   try {
     for (const name of fs.readdirSync(dir)) {
-      const response = name.startsWith(prefix) ? await queryHolder(path.join(lockDir.short, name)) : undefined;
+      const response = name.startsWith(prefix) ? await queryHolder(lockDir.addressOf(name)) : undefined;
       if (response !== undefined) return { pid: processOf(response) };
     }
     return null;
@@ -100,64 +100,34 @@ export async function dataDirHolder(dir: string): Promise<DataDirHolder | null |
 /** The lock holder's pid, if a local process with its start time exists: pids differ between containers. */
 function processOf(response: string): number | undefined {
   const [, pid, started] = /^(\d+) (\d*)\n$/.exec(response) ?? [];
-  return pid !== undefined && startOf(pid) === started ? Number(pid) : undefined;
+  return pid !== undefined && startTicksOf(Number(pid)) === started ? Number(pid) : undefined;
 }
 
-/** Process start time in clock ticks since boot; empty without /proc. */
-function startOf(pid: string): string {
-  try {
-    const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
-  } catch {
-    return '';
-  }
-}
-
-/** A directory to lock, and a path to it that fits the length limit of Unix socket paths. */
-interface LockDir {
-  readonly dir: string;
-  readonly short: string;
-  close(): void;
-}
-
-function openLockDir(dir: string): LockDir | undefined {
-  if (process.platform === 'win32') return undefined;
-  if (fs.existsSync('/proc/self/fd')) {
-    const fd = fs.openSync(dir, 'r');
-    return { dir, short: `/proc/self/fd/${fd}`, close: () => fs.closeSync(fd) };
-  }
-  const longest = path.join(dir, path.basename(temporaryName(`${prefix}0123456789abcdef`)));
-  return Buffer.byteLength(longest) > pathBytesMax ? undefined : { dir, short: dir, close: () => undefined };
-}
-
-/** Creates the lock socket. It is renamed only once it listens, so one that refuses connections is stale. */
-async function createLockSocket({ dir, short }: LockDir): Promise<{ socket: Server; name: string } | undefined> {
+/** Undefined if the file system does not support sockets. */
+async function createLockSocket(lockDir: SocketDir): Promise<{ socket: Server; name: string } | undefined> {
   const name = prefix + randomBytes(8).toString('hex');
-  const temporary = path.basename(temporaryName(name));
-  const self = `${process.pid} ${startOf('self')}\n`;
+  const self = `${process.pid} ${startTicksOf('self')}\n`;
   const socket = createServer((connection) => {
     connection.on('error', () => undefined); // a process that only tests the lock disconnects at once
     connection.end(self);
   });
   try {
-    await new Promise<void>((resolve, reject) => {
-      socket.once('error', reject);
-      socket.listen({ path: path.join(short, temporary), writableAll: true }, resolve);
-    });
+    await lockDir.listen(socket, name, path.basename(temporaryName(name)));
   } catch (error) {
-    if (['EACCES', 'EROFS', 'ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '')) throw error;
+    const isSupported = socket.listening || ['EACCES', 'EROFS', 'ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '');
+    socket.close();
+    if (isSupported) throw error;
     return undefined;
   }
-  fs.renameSync(path.join(dir, temporary), path.join(dir, name));
   socket.on('error', () => undefined); // ignore errors: the lock holds as long as the socket exists
   socket.unref();
   return { socket, name };
 }
 
-async function isAnyHeld(lockDir: LockDir, except = ''): Promise<boolean> {
+async function isAnyHeld(lockDir: SocketDir, except = ''): Promise<boolean> {
   for (const name of fs.readdirSync(lockDir.dir)) {
     if (!name.startsWith(prefix) || name === except) continue;
-    if (await isListening(path.join(lockDir.short, name))) return true;
+    if (await isListening(lockDir.addressOf(name))) return true;
     try {
       fs.rmSync(path.join(lockDir.dir, name), { force: true });
     } catch {
@@ -165,17 +135,6 @@ async function isAnyHeld(lockDir: LockDir, except = ''): Promise<boolean> {
     }
   }
   return false;
-}
-
-function isListening(socketPath: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const connection = connect(socketPath);
-    connection.once('connect', () => {
-      connection.destroy();
-      resolve(true);
-    });
-    connection.once('error', (error) => resolve(!['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')));
-  });
 }
 
 /** Reads the holder's pid and start time; undefined if the lock is free. */
@@ -190,8 +149,6 @@ function queryHolder(socketPath: string): Promise<string | undefined> {
     connection.setTimeout(queryTimeoutMs, () => done(response));
     connection.setEncoding('utf8').on('data', (text: string) => (response += text));
     connection.once('end', () => done(response));
-    connection.once('error', (error) =>
-      done(['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '') ? undefined : response),
-    );
+    connection.once('error', (error) => done(isUnbound(error) ? undefined : response));
   });
 }

@@ -27,7 +27,8 @@ const isDirectory = async (path: string): Promise<boolean> => (await entryAt(pat
 
 /** Apache's preallocated logs are sparse, so count the blocks. */
 const bytesOf = ({ size, blocks }: Stats): number => Math.min(size, blocks * 512 || Infinity);
-const inodeOf = ({ dev, ino }: Stats): string => `${dev}:${ino}`;
+/** The 64-bit file ids of NTFS are rounded in a number, so neighbors may share one. */
+const inodeOf = ({ dev, ino, size }: Stats): string => `${dev}:${ino}:${Number.isSafeInteger(ino) ? '' : size}`;
 
 async function volumeOf(dir: string): Promise<Volume> {
   const found = await statfs(dir).catch(() => undefined);

@@ -4,10 +4,10 @@
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { LogFile, Task } from '@corral/core';
+import { durableWriteFlag } from '../platform/index.ts';
 import { blockBytes, stageFor } from './direct-io.ts';
 import type { Stage } from './direct-io.ts';
 import { errorCode, statOf } from './node-files.ts';
-import { durableWriteFlag } from './platform.ts';
 import { task } from './task.ts';
 
 export interface LogFileOptions {

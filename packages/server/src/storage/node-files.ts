@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Files } from '@corral/core';
+import { errorCode, renameFileSync, syncDirectorySync, syncFlags } from '../platform/index.ts';
 import { snapshotChunks } from './snapshot-chunks.ts';
 
 const chunkBytes = 1 << 20;
@@ -71,7 +72,7 @@ export class NodeFiles implements Files {
   }
 
   rename(from: string, to: string): void {
-    fs.renameSync(from, to);
+    renameFileSync(from, to);
     this.syncDir(path.dirname(to));
     if (path.dirname(from) !== path.dirname(to)) this.syncDir(path.dirname(from));
   }
@@ -102,7 +103,7 @@ export class NodeFiles implements Files {
   makeDir(dir: string): void {
     // Node's recursive mkdir loops forever under a directory that accepts no entries, such as /proc.
     const missing: string[] = [];
-    for (let at = path.resolve(dir); !isDirectory(at); at = path.dirname(at)) missing.unshift(at);
+    for (let at = path.resolve(dir); !isDirectory(at) && at !== missing[0]; at = path.dirname(at)) missing.unshift(at);
     for (const made of missing) {
       fs.mkdirSync(made);
       this.syncDir(path.dirname(made));
@@ -126,7 +127,7 @@ export class NodeFiles implements Files {
         fill(fd);
         fs.fsyncSync(fd);
       });
-      fs.renameSync(temporary, file);
+      renameFileSync(temporary, file);
     } catch (error) {
       fs.rmSync(temporary, { force: true });
       throw error;
@@ -140,11 +141,11 @@ export class NodeFiles implements Files {
   }
 
   sync(file: string): void {
-    withFile(file, 'r', (fd) => fs.fsyncSync(fd));
+    withFile(file, syncFlags(), (fd) => fs.fsyncSync(fd));
   }
 
   syncDir(dir: string): void {
-    withFile(dir, 'r', (fd) => fs.fsyncSync(fd));
+    syncDirectorySync(dir);
   }
 }
 
@@ -153,10 +154,7 @@ export const temporaryName = (file: string): string =>
   path.join(path.dirname(file), `${temporaryPrefix}${path.basename(file)}.${randomBytes(4).toString('hex')}`);
 export const temporaryPrefix = '.tmp-';
 
-/** The errno name of a failed system call. */
-export function errorCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
-}
+export { errorCode };
 
 /** Undefined if there is no such file. */
 export async function statOf(file: string): Promise<fs.Stats | undefined> {

@@ -1,11 +1,12 @@
 // The core's `Storage` on node:fs. While the server is serving, I/O runs on the thread pool.
 
 import { fsync } from 'node:fs';
-import { open, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
+import { open, readdir, rm, stat, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, normalize } from 'node:path';
 import { promisify } from 'node:util';
 import type { LogFile, NewFile, Storage, Task } from '@corral/core';
+import { renameFile, syncDirectory } from '../platform/index.ts';
 import { GzipWriter } from './gzip-writer.ts';
 import { NodeLogFile } from './log-file.ts';
 import { LoopStalls } from './loop-stalls.ts';
@@ -120,14 +121,7 @@ export class NodeStorage implements Storage {
 
   /** Directories are synced even with forceSync=no. */
   syncDir(dir: string): Task {
-    return this.#runnerFor(dir)(async () => {
-      const handle = await open(dir, 'r');
-      try {
-        await syncFile(handle);
-      } finally {
-        await handle.close();
-      }
-    });
+    return this.#runnerFor(dir)(() => syncDirectory(dir));
   }
 
   verifySnapshot(path: string): Task<boolean> {
@@ -199,7 +193,7 @@ class AtomicFile implements NewFile {
   rename(): Task {
     return this.#task(async () => {
       await this.#handle.close();
-      await rename(this.#temporary, this.#path);
+      await renameFile(this.#temporary, this.#path);
     });
   }
 

@@ -11,6 +11,7 @@ const whole = (file: string): Content => ({ path: file, end: Infinity });
 
 export class PlannedFiles implements Files {
   readonly #real: NodeFiles;
+  /** By normalized path: the core joins paths with a slash, also on Windows. */
   readonly #changed = new Map<string, Content | undefined>();
   readonly #steps: (() => void)[] = [];
 
@@ -24,13 +25,13 @@ export class PlannedFiles implements Files {
   }
 
   #at(file: string): Content {
-    return this.#changed.get(file) ?? whole(file);
+    return this.#changed.get(path.normalize(file)) ?? whole(file);
   }
 
   list(dir: string): string[] {
     const names = new Set(this.#real.list(dir));
     for (const [file, content] of this.#changed) {
-      if (path.dirname(file) !== dir) continue;
+      if (path.dirname(file) !== path.normalize(dir)) continue;
       if (content === undefined) names.delete(path.basename(file));
       else names.add(path.basename(file));
     }
@@ -57,31 +58,34 @@ export class PlannedFiles implements Files {
   truncate(file: string, size: number): void {
     const content = this.#at(file);
     const end = Math.min(size, this.size(file));
-    this.#changed.set(file, content instanceof Uint8Array ? content.subarray(0, end) : { ...content, end });
+    this.#changed.set(
+      path.normalize(file),
+      content instanceof Uint8Array ? content.subarray(0, end) : { ...content, end },
+    );
     this.#steps.push(() => this.#real.truncate(file, end));
   }
 
   rename(from: string, to: string): void {
-    this.#changed.set(to, this.#at(from)).set(from, undefined);
+    this.#changed.set(path.normalize(to), this.#at(from)).set(path.normalize(from), undefined);
     this.#steps.push(() => this.#real.rename(from, to));
   }
 
   isNewer(file: string, other: string): boolean {
-    return !this.#changed.has(file) && !this.#changed.has(other) && this.#real.isNewer(file, other);
+    return ![file, other].some((one) => this.#changed.has(path.normalize(one))) && this.#real.isNewer(file, other);
   }
 
   copy(from: string, to: string): void {
-    this.#changed.set(to, this.#at(from));
+    this.#changed.set(path.normalize(to), this.#at(from));
     this.#steps.push(() => this.#real.copy(from, to));
   }
 
   remove(file: string): void {
-    this.#changed.set(file, undefined);
+    this.#changed.set(path.normalize(file), undefined);
     this.#steps.push(() => this.#real.remove(file));
   }
 
   writeDurably(file: string, bytes: Uint8Array): void {
-    this.#changed.set(file, bytes);
+    this.#changed.set(path.normalize(file), bytes);
     this.#steps.push(() => this.#real.writeDurably(file, bytes));
   }
 

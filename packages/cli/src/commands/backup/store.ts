@@ -1,10 +1,9 @@
 // The backup store interface, and its implementation on a directory. Objects are immutable, so no lock is needed.
 
 import { randomUUID } from 'node:crypto';
-import { fsync } from 'node:fs';
-import { mkdir, open, readFile, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { renameFile, syncDirectory } from '@corral/server/platform';
 import { hasCode } from '../../lib/exit-codes.ts';
 
 /** The object store that holds a backup: a directory or S3. Keys have the form `chain-…/name`. */
@@ -66,27 +65,22 @@ const unless =
 
 /** Durably creates a directory with mode 0700, unless it exists. */
 export const makeDirectory = (path: string): Promise<void> =>
-  mkdir(path, { mode: 0o700 }).then(() => syncDirectory(dirname(path)), unless('EEXIST'));
+  mkdir(path, { mode: 0o700 }).then(() => syncParent(path), unless('EEXIST'));
 
 /** Writes a file atomically and durably, with mode 0600. */
 export async function writePrivately(path: string, chunks: Iterable<Uint8Array>): Promise<void> {
   const partial = join(dirname(path), `${partialPrefix}${randomUUID()}`);
   try {
     await writeFile(partial, chunks, { flag: 'wx', mode: 0o600, flush: true });
-    await rename(partial, path);
+    await renameFile(partial, path);
   } finally {
     await rm(partial, { force: true });
   }
-  await syncDirectory(dirname(path));
+  await syncParent(path);
 }
 
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path);
-  // Some network file systems neither support nor need fsync on a directory.
-  await promisify(fsync)(directory.fd)
-    .catch(unless('EINVAL'))
-    .finally(() => directory.close());
-}
+/** Some network file systems neither support nor need fsync on a directory. */
+const syncParent = (path: string): Promise<void> => syncDirectory(dirname(path)).catch(unless('EINVAL'));
 
 /** Buffers a body. Returns undefined as soon as it exceeds `objectBytesMax`. */
 export async function bounded(

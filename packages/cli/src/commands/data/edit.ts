@@ -4,7 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { runChild } from '../../lib/child.ts';
+import { defaultEditor } from '@corral/server/platform';
+import { runScript } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, hasCode } from '../../lib/exit-codes.ts';
 import { checkSize, plainWrite } from '../../nodes/request-size.ts';
@@ -29,10 +30,10 @@ async function edit({ client, call }: Task, path: string, context: Context): Pro
   const directory = await mkdtemp(join(tmpdir(), 'corral-edit-'));
   const file = join(directory, `${fileNameOf(path)}.txt`);
   await writeFile(file, data, { mode: 0o600 });
-  const editor = [context.env['VISUAL'], context.env['EDITOR'], 'vi'].find(
+  const editor = [context.env['VISUAL'], context.env['EDITOR'], defaultEditor()].find(
     (name) => name !== undefined && name !== '',
   )!;
-  const code = await runChild(['sh', '-c', `${editor} "$1"`, 'sh', file], { env: context.env });
+  const code = await runScript(editor, [file], { env: context.env });
   if (code !== 0) {
     await rm(directory, { recursive: true });
     throw new UsageError(`${editor} exited with ${code}; nothing was written`);

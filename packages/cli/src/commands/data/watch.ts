@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import type { CallOptions, Client, StreamEvent } from '@corral/client';
-import { runChild } from '../../lib/child.ts';
+import { runScript } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
 import { dataJson, hex, printJson } from '../../lib/output.ts';
 import { ifExists } from '../../nodes/walk.ts';
@@ -61,7 +61,7 @@ async function execute(
   const found = type === 'created' || type === 'changed' ? await ifExists(client.get(path, call)) : null;
   const env = { ...context.env, CORRAL_EVENT: type, CORRAL_PATH: path };
   const input = found?.data ?? '';
-  const code = await runChild(['sh', '-c', script], { env, input });
+  const code = await runScript(script, [], { env, input });
   if (code !== 0) context.stderr.write(line(`${script} exited with ${code} after ${type} ${path}`));
 }
 

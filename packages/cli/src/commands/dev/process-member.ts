@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { askServer } from '@corral/server/cluster';
+import { apartFromTerminal, requestStop } from '@corral/server/platform';
 import type { Context } from '../../lib/context.ts';
 import { ownCommand } from '../../lib/own-command.ts';
 import type { Member } from './member.ts';
@@ -24,6 +25,7 @@ export class ProcessMember implements Member {
   readonly #context: Context;
   #child: ChildProcess | undefined;
   #serving: string | undefined;
+  #isStopping = false;
 
   constructor(layout: MemberLayout, context: Context) {
     this.#layout = layout;
@@ -48,9 +50,9 @@ export class ProcessMember implements Member {
     if (this.#child !== undefined) throw new Error(`server ${id} is running; to kill it, type k ${id} and press Enter`);
     const [program, ...args] = [...ownCommand(), 'server', join(dir, 'zoo.cfg')];
     const env = { ...this.#context.env, LOG_FORMAT: 'json' };
-    // Detached: Ctrl-C reaches only this process, which forwards it once.
-    const child = spawn(program, args, { cwd: dir, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(program, args, { cwd: dir, env, ...apartFromTerminal(), stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
+    this.#isStopping = false;
     const log = createWriteStream(join(dir, 'server.log'), { flags: 'a' });
     const tail = { stdout: '', stderr: '' };
     for (const stream of ['stdout', 'stderr'] as const) {
@@ -63,7 +65,7 @@ export class ProcessMember implements Member {
       process.off('exit', killChild);
       log.end();
       this.#child = this.#serving = undefined;
-      if (child.killed) return;
+      if (this.#isStopping) return;
       const why = tail.stderr || (tail.stdout.match(/^.*"level":"(error|fatal)".*\n/gm)?.at(-1) ?? '');
       this.#context.stderr.write(`server ${id} has stopped: ${signal ?? `exit code ${code}`}\n${why}`);
     });
@@ -73,10 +75,10 @@ export class ProcessMember implements Member {
 
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const child = this.#child;
-    if (child === undefined) return;
-    child.kill(signal);
+    if (child?.pid === undefined) return;
+    this.#isStopping = true;
     const timer = setTimeout(() => child.kill('SIGKILL'), stopMs);
-    await once(child, 'close');
+    await Promise.all([once(child, 'close'), requestStop(child.pid, signal)]);
     clearTimeout(timer);
   }
 

@@ -6,10 +6,11 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfigError, dataDirHolder, loadConfig } from '@corral/server';
 import type { Config, LoadedConfig } from '@corral/server';
+import { isAlive, requestStop } from '@corral/server/platform';
 import type { Context } from '../../lib/context.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { version } from '../../lib/version.ts';
-import { isAlive, isServer, launch, readPid, removePid } from './background.ts';
+import { isServer, launch, readPid, removePid } from './background.ts';
 import { askSrvr, portOf } from '../../admin-client/local-server.ts';
 import { shellQuote } from '../../lib/shell-quote.ts';
 
@@ -74,7 +75,7 @@ async function running(config: Config, service: Service): Promise<Running> {
   if (holder !== undefined) return 'unnamed';
   const file = pidFileOf(config, service);
   const pid = readPid(file);
-  return pid !== undefined && isServer(pid, file) ? { pid } : null;
+  return pid !== undefined && (await isServer(pid, file)) ? { pid } : null;
 }
 
 async function start(config: Config, service: Service): Promise<number> {
@@ -133,13 +134,13 @@ async function stop(config: Config, service: Service): Promise<number> {
     return exitCodes.failed;
   }
   const { pid } = found;
-  if (!isServer(pid)) {
+  if (!(await isServer(pid))) {
     context.stdout.write('FAILED\n');
     context.stderr.write(`process ${pid} is a program with an embedded server on ${config.dataDir}: ${advice}\n`);
     return exitCodes.failed;
   }
   try {
-    process.kill(pid, 'SIGTERM');
+    await requestStop(pid);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
     context.stdout.write('FAILED\n');

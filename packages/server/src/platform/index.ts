@@ -1,0 +1,10 @@
+// What differs between Linux, macOS and Windows. This is also the entry point `@corral/server/platform`, for the CLI.
+
+export { defaultEditor, findCommand, invocationOf, shellInvocation } from './commands.ts';
+export type { Invocation } from './commands.ts';
+export { durableWriteFlag, renameFile, renameFileSync, syncDirectory, syncDirectorySync, syncFlags } from './files.ts';
+export { describeProcess, hasLostParent, isAlive, startTicksOf } from './processes.ts';
+export { acceptStopRequests, acceptsStopRequests, apartFromTerminal, killTree, requestStop } from './signals.ts';
+export { openSocketDir, isListening, isUnbound } from './sockets.ts';
+export type { SocketDir } from './sockets.ts';
+export { errorCode, isWindows } from './system.ts';

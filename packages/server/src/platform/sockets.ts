@@ -1,0 +1,82 @@
+// Local sockets that appear as entries of a directory. On Windows, the entry is an empty file that names a pipe.
+
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { connect } from 'node:net';
+import type { Server } from 'node:net';
+import { join, resolve } from 'node:path';
+import { hasCode, isWindows } from './system.ts';
+
+export interface SocketDir {
+  readonly dir: string;
+  /** The address of an entry, valid until `close`. */
+  addressOf(name: string): string;
+  /** The entry `name` appears only once the server listens, so one that refuses connections is stale. */
+  listen(server: Server, name: string, temporary: string): Promise<void>;
+  close(): void;
+}
+
+/** The path of a Unix socket has at most 103 bytes, and an entry's name takes up to 43 of them. */
+const dirBytesMax = 60;
+
+export const pipeAddress = (name: string): string => `\\\\.\\pipe\\${name}`;
+
+/** Undefined if no path to the directory is short enough. */
+export function openSocketDir(dir: string): SocketDir | undefined {
+  if (isWindows()) return pipesIn(dir);
+  if (fs.existsSync('/proc/self/fd')) {
+    const fd = fs.openSync(dir, 'r');
+    return socketsIn(dir, `/proc/self/fd/${fd}`, () => fs.closeSync(fd));
+  }
+  if (Buffer.byteLength(dir) <= dirBytesMax) return socketsIn(dir, dir, () => undefined);
+  try {
+    // Not TMPDIR, which is too long on macOS.
+    const parent = fs.mkdtempSync('/tmp/corral-');
+    const link = join(parent, 'link');
+    fs.symlinkSync(resolve(dir), link);
+    return socketsIn(dir, link, () => {
+      fs.unlinkSync(link);
+      fs.rmdirSync(parent);
+    });
+  } catch {
+    return undefined;
+  }
+}
+
+const socketsIn = (dir: string, short: string, close: () => void): SocketDir => ({
+  dir,
+  addressOf: (name) => join(short, name),
+  async listen(server, name, temporary) {
+    await once(server.listen({ path: join(short, temporary), writableAll: true }), 'listening');
+    fs.renameSync(join(dir, temporary), join(dir, name));
+  },
+  close,
+});
+
+function pipesIn(dir: string): SocketDir {
+  // A copy of the directory has the same entries, but must not reach the same pipes.
+  const { ino } = fs.statSync(dir, { bigint: true });
+  const addressOf = (name: string): string => pipeAddress(`${name}.${ino}`);
+  return {
+    dir,
+    addressOf,
+    async listen(server, name) {
+      await once(server.listen(addressOf(name)), 'listening');
+      fs.writeFileSync(join(dir, name), '', { flag: 'wx' });
+    },
+    close: () => undefined,
+  };
+}
+
+/** True for the error of connecting to an address that no process holds. */
+export const isUnbound = (error: unknown): boolean => hasCode(error, 'ECONNREFUSED', 'ENOENT', 'ENOTSOCK');
+
+export function isListening(address: string): Promise<boolean> {
+  const connection = connect(address);
+  return once(connection, 'connect')
+    .then(
+      () => true,
+      (error: unknown) => !isUnbound(error),
+    )
+    .finally(() => connection.destroy());
+}
