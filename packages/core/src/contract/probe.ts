@@ -4,6 +4,7 @@
 import type { Acl, JuteReader, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { Txn, TxnHeader } from '../log/txn.ts';
+import type { Spread } from './stats.ts';
 
 export interface AuditEvent {
   readonly operation: string;
@@ -40,6 +41,8 @@ export interface Caller {
   readonly id: number;
   readonly address: string;
   readonly session: { readonly id: SessionId } | undefined;
+  /** The latency of its requests, in ms. The host records it, because the core's time stands still during a step. */
+  readonly latency: Spread;
 }
 
 /** A request that was answered without a transaction. The core reuses this object for the next request. */

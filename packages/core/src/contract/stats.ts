@@ -1,13 +1,15 @@
 // Request counters for the metrics. They are plain fields, because the request path updates them.
 
-/** Count, sum and extremes of a quantity. */
+/** Count, sum, extremes and last value of a quantity. */
 export class Spread {
   count = 0;
   sum = 0;
   min = Infinity;
   max = 0;
+  last = 0;
 
   add(value: number, times = 1): void {
+    this.last = value;
     this.count += times;
     this.sum += value * times;
     if (value < this.min) this.min = value;
@@ -19,6 +21,7 @@ export class Spread {
     this.sum = 0;
     this.min = Infinity;
     this.max = 0;
+    this.last = 0;
   }
 }
 
@@ -44,8 +47,6 @@ export class ReplicaStats {
   wrongDigestsSent = 0;
   bytesReceived = 0;
   bytesSent = 0;
-  /** Latency of all requests, ms. */
-  readonly latency = new Spread();
   /** Request counts, indexed by opcode plus `opcodeShift`. */
   readonly #operations = new Float64Array(512 + opcodeShift);
   /** Watch events sent, by type: created, deleted, data changed, children changed. */
@@ -85,7 +86,6 @@ export class ReplicaStats {
   reset(): void {
     this.packetsReceived = 0;
     this.packetsSent = 0;
-    this.latency.reset();
     this.lastReplyBytes = this.minReplyBytes = this.maxReplyBytes = -1;
   }
 }

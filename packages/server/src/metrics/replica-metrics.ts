@@ -2,6 +2,7 @@
 
 import type { EngineView, Probe, ReplicaStats } from '@corral/core';
 import { eventTypes, opNames, opcodes } from '@corral/protocol';
+import type { Latency } from '../admin-client/index.ts';
 import type { SummaryName } from './table.ts';
 import type { Metrics } from './registry.ts';
 
@@ -14,7 +15,7 @@ const firedNames = new Map<number, SummaryName>([
 
 /** Records durations and sizes as the core reports them. */
 export function requestProbe(metrics: Metrics): Probe {
-  const [update, updateWait] = [metrics.advanced('updatelatency'), metrics.advanced('write_commitproc_time_ms')];
+  const updateWait = metrics.advanced('write_commitproc_time_ms');
   const local = metrics.advanced('local_write_committed_time_ms');
   const forwarded = metrics.advanced('server_write_committed_time_ms');
   const propagation = metrics.advanced('propagation_latency');
@@ -22,7 +23,6 @@ export function requestProbe(metrics: Metrics): Probe {
   return {
     replied(ms) {
       local.record(ms);
-      update.record(ms);
       updateWait.record(ms);
     },
     released: (reads) => released.record(reads),
@@ -34,12 +34,15 @@ export function requestProbe(metrics: Metrics): Probe {
   };
 }
 
-/** Returns a function that records the latency metrics of `count` reads at once, after they were served. */
-export function readRecorder(metrics: Metrics): (ms: number, count: number) => void {
-  const [latency, wait] = [metrics.advanced('readlatency'), metrics.advanced('read_commitproc_time_ms')];
-  return (ms, count) => {
-    latency.record(ms, count);
-    wait.record(ms, count);
+/** The latency of reads and writes together, in ms; null before the first request. */
+export function requestLatency(metrics: Metrics): Latency | null {
+  const parts = [metrics.advanced('readlatency'), metrics.advanced('updatelatency')];
+  const [reads, writes] = parts;
+  if (reads.count + writes.count === 0) return null;
+  return {
+    min: Math.min(...parts.filter(({ count }) => count > 0).map(({ min }) => min)),
+    avg: (reads.sum + writes.sum) / (reads.count + writes.count),
+    max: Math.max(reads.max, writes.max),
   };
 }
 

@@ -179,7 +179,7 @@ export class SessionReports {
       latencyMs:
         connection === undefined
           ? null
-          : { avg: connection.totalLatency / Math.max(1, connection.packetsSent), max: connection.maxLatency },
+          : { avg: connection.latency.sum / Math.max(1, connection.latency.count), max: connection.latency.max },
     };
   }
 }

@@ -5,9 +5,8 @@ import { opName, ops } from '@corral/protocol';
 import type { ConnectionStatus } from './server-status.ts';
 
 export function connectionStatus(connection: Connection, address: string): ConnectionStatus {
-  const { session } = connection;
+  const { session, latency } = connection;
   const name = opName(connection.lastOpcode);
-  const sent = Math.max(1, connection.packetsSent);
   return {
     address,
     name: connection.name,
@@ -23,9 +22,9 @@ export function connectionStatus(connection: Connection, address: string): Conne
     lastCxid: connection.lastXid,
     lastZxid: connection.lastZxid,
     lastResponseAt: Math.round(connection.lastReplyAt),
-    lastLatency: connection.lastLatency,
-    minLatency: connection.minLatency === Infinity ? 0 : connection.minLatency,
-    avgLatency: Math.round(connection.totalLatency / sent),
-    maxLatency: connection.maxLatency,
+    lastLatency: latency.last,
+    minLatency: latency.count === 0 ? 0 : latency.min,
+    avgLatency: Math.floor(latency.sum / Math.max(1, latency.count)),
+    maxLatency: latency.max,
   };
 }

@@ -35,7 +35,7 @@ import type { QuotaUsage } from '../metrics/source.ts';
 import { memberStatus, memberGauges } from './member-status.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { ServerMode } from '../util/server-mode.ts';
-import { copyRequestCounters, treeMemoryGauges } from '../metrics/replica-metrics.ts';
+import { copyRequestCounters, requestLatency, treeMemoryGauges } from '../metrics/replica-metrics.ts';
 import { processGauges } from '../metrics/process-gauges.ts';
 import { progressGauges } from '../metrics/progress-gauges.ts';
 import { dataDirs } from '../storage/restore.ts';
@@ -177,13 +177,13 @@ export class HostStatus implements ServerStatus {
 
   gauges(): Readonly<Record<GaugeName, number>> {
     const { passwords, state, tree, sessions, locals, stats, watches, memory } = this.#view;
-    const { latency } = stats;
+    const latency = requestLatency(this.metrics);
     this.#copyCounters();
     return {
       ...processGauges(),
-      avg_latency: latency.count === 0 ? 0 : latency.sum / latency.count,
-      max_latency: latency.max,
-      min_latency: latency.count === 0 ? 0 : latency.min,
+      avg_latency: latency?.avg ?? 0,
+      max_latency: latency?.max ?? 0,
+      min_latency: latency?.min ?? 0,
       packets_received: stats.packetsReceived + this.#words,
       packets_sent: stats.packetsSent + this.#words,
       num_alive_connections: this.#listener.connections.size,

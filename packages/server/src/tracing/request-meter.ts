@@ -6,15 +6,17 @@ import type { AnsweredRead, AppliedWrite, Caller, Probe } from '@corral/core';
 import { decodeText, opName, opcodes, ops, records } from '@corral/protocol';
 import type { SpanIds } from '@corral/protocol';
 import type { Histogram } from '../metrics/histogram.ts';
-import type { MetricSet } from '../metrics/registry.ts';
+import type { MetricSet, Summary } from '../metrics/registry.ts';
 import type { Finished, Reason, ReplicationHistory } from './finished.ts';
 import type { Sampler } from './sampling.ts';
 import type { SlowLog } from './slow-log.ts';
 
 export interface MeterParts {
   readonly durations: MetricSet<Histogram>;
-  /** Reports `count` reads that each waited `ms`. */
-  readonly readsAnswered: (ms: number, count: number) => void;
+  readonly readLatency: Summary;
+  /** The part of a read's latency before it runs. */
+  readonly readWait: Summary;
+  readonly updateLatency: Summary;
   readonly slowLog: SlowLog;
   readonly history: ReplicationHistory;
   /** Undefined when tracing is off. */
@@ -90,7 +92,8 @@ export class RequestMeter {
       },
       // Client threads do not time cached reads, which never wait.
       cachedReads: (opcode, count) => {
-        this.#parts.readsAnswered(0, count);
+        this.#parts.readLatency.record(0, count);
+        this.#parts.readWait.record(0, count);
         this.#parts.durations.of(opName(opcode)!).record(0, count);
       },
       wrote: (write) => this.#wrote(write, this.#endSample()),
@@ -160,13 +163,21 @@ export class RequestMeter {
     const notes = this.#notes;
     this.#notes = [];
     this.#lastRead = undefined;
-    const { durations, readsAnswered, slowLog } = this.#parts;
+    const { durations, readLatency, readWait, updateLatency, slowLog } = this.#parts;
     const now = performance.now();
     for (const note of notes) {
-      const ms = now - (note.write?.receivedAt ?? stepAt - note.waited);
+      const { caller, write, count } = note;
+      const receivedAt = write?.receivedAt ?? stepAt - note.waited;
+      const ms = now - receivedAt;
       const isSlow = slowLog.isSlow(ms) && note.opcode !== opcodes.ping;
-      if (note.write === undefined) readsAnswered(Math.round(note.waited), note.count);
-      if (note.caller !== undefined) durations.of(opName(note.opcode)!).record(ms / 1000, note.count);
+      if (write === undefined) readWait.record(Math.round(note.waited), count);
+      if (caller !== undefined) {
+        // As in ZooKeeper, subtract whole milliseconds. Rounding would make the average of short requests 0.
+        const wholeMs = (Math.floor(now) - Math.floor(receivedAt)) | 0;
+        (write === undefined ? readLatency : updateLatency).record(wholeMs, count);
+        caller.latency.add(wholeMs, count);
+        durations.of(opName(note.opcode)!).record(ms / 1000, count);
+      }
       if (isSlow || note.sample !== undefined) this.#report(note, isSlow, stepAt, now);
     }
   }

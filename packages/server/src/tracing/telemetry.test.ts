@@ -1,10 +1,11 @@
 // Timings that are hard to reproduce in real servers.
 
-import type { ZabNode } from '@corral/core';
+import type { AnsweredRead, Caller, ZabNode } from '@corral/core';
 import { opcodes } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Metrics } from '../metrics/registry.ts';
+import { requestLatency } from '../metrics/replica-metrics.ts';
 import { prometheusText } from '../metrics/text-format.ts';
 import { fakeStatus } from '../status/testing/fake-status.ts';
 import { LiveSettings } from '../config/live.ts';
@@ -74,4 +75,37 @@ it('quantiles forget values after ten minutes, and the count does not', async ()
   latency.record(7);
   expect(p99After(0)).toBe('7');
   await telemetry.stop();
+});
+
+it('latency includes the step that runs a request, and short requests add up', () => {
+  const clock = vi.spyOn(performance, 'now');
+  onTestFinished(() => clock.mockRestore());
+  const metrics = new Metrics();
+  const logger = new Logger({ level: 'fatal', format: 'json', destination: process.stderr, now: Date.now });
+  const settings = new LiveSettings(loadSettings({ dataDir: '/d', clientPort: 1 }));
+  const telemetry = new Telemetry(settings, metrics, logger, () => undefined);
+  const add = vi.fn<Caller['latency']['add']>();
+  const connection = { latency: { add } } as unknown as Caller;
+  const step = (from: number, to: number): void => {
+    clock.mockReturnValue(to);
+    telemetry.stepped(from);
+  };
+  const read = { connection, opcode: opcodes.getChildren } as AnsweredRead;
+  for (let at = 0; at < 2; at += 0.25) {
+    telemetry.probe.read!(read, 0, 0, 0);
+    step(at, at + 0.25);
+  }
+  expect(requestLatency(metrics)).toEqual({ min: 0, avg: 0.25, max: 1 });
+
+  metrics.reset();
+  add.mockClear();
+  telemetry.probe.read!(read, 3, 0, 0);
+  telemetry.probe.read!(read, 3, 0, 0);
+  const header = { clientId: 1n as SessionId, cxid: 1, zxid: 7 as Zxid, time: 0 };
+  const txn = { kind: 'error', code: -101 } as const;
+  telemetry.probe.wrote!({ connection, opcode: opcodes.delete, header, txn, receivedAt: 94, admittedAt: 0 });
+  step(100, 120);
+  expect(requestLatency(metrics)).toEqual({ min: 23, avg: 24, max: 26 });
+  expect(metrics.advanced('read_commitproc_time_ms').max).toBe(3);
+  expect(add.mock.calls.flat()).toEqual([23, 2, 26, 1]);
 });

@@ -8,7 +8,6 @@ import type { Metrics } from '../metrics/registry.ts';
 import type { LiveSettings } from '../config/live.ts';
 import type { Config } from '../config/load.ts';
 import type { Logger } from '../logging/logger.ts';
-import { readRecorder } from '../metrics/replica-metrics.ts';
 import { corralVersion } from '../util/version.ts';
 import { Collector } from './collector.ts';
 import { traceExportOf } from './environment.ts';
@@ -55,7 +54,9 @@ export class Telemetry {
     const sampler = this.#export && samplerOf(this.#export.sampleRate, config, metrics);
     this.#meter = new RequestMeter({
       durations: metrics.histogramSet('corral_request_duration_seconds'),
-      readsAnswered: readRecorder(metrics),
+      readLatency: metrics.advanced('readlatency'),
+      readWait: metrics.advanced('read_commitproc_time_ms'),
+      updateLatency: metrics.advanced('updatelatency'),
       slowLog,
       history,
       tracing: sampler && { sampler, trace: (request, reason) => this.#trace(request, reason) },

@@ -75,7 +75,6 @@ export class CachedReads implements CacheSource {
     stats.packetsSent += count;
     stats.bytesReceived += bytesReceived;
     stats.bytesSent += bytesSent;
-    stats.latency.add(0, count);
     const connection = ctx.connections.get(id);
     if (connection?.session === undefined || connection.state === 'gone') return;
     ctx.touchSession(connection.session);
@@ -86,6 +85,6 @@ export class CachedReads implements CacheSource {
     if (lastXid > 0) connection.lastXid = lastXid;
     connection.lastZxid = lastZxid;
     connection.lastReplyAt = ctx.now;
-    connection.lastLatency = connection.minLatency = 0;
+    connection.latency.add(0, count);
   }
 }

@@ -2,6 +2,7 @@
 // of its connection queue here.
 
 import type { Session } from '../../sessions/session-table.ts';
+import { Spread } from '../../contract/stats.ts';
 import type { Identity } from '../../acl/schemes.ts';
 import type { ClientOrigin, Link } from '../../contract/effects.ts';
 import { JuteReader } from '@corral/protocol';
@@ -152,10 +153,7 @@ export class Connection {
   lastXid = -1;
   lastZxid = -1;
   lastReplyAt = 0;
-  lastLatency = 0;
-  minLatency = Infinity;
-  maxLatency = 0;
-  totalLatency = 0;
+  readonly latency = new Spread();
 
   constructor(
     id: number,
@@ -187,8 +185,7 @@ export class Connection {
 
   resetStats(): void {
     this.packetsReceived = this.packetsSent = 0;
-    this.lastLatency = this.maxLatency = this.totalLatency = 0;
-    this.minLatency = Infinity;
+    this.latency.reset();
   }
 
   /** Appends bytes[start, end) to `stash`, the buffer of unprocessed input. */

@@ -26,13 +26,8 @@ export function endReply(ctx: Context, connection: Connection, frame: number, la
   ctx.markDirty(connection);
   connection.packetsSent++;
   connection.lastReplyAt = ctx.now;
-  connection.lastLatency = latency;
-  connection.totalLatency += latency;
   if (latency > 0) ctx.host.probe?.sessions?.answered(connection.id, latency);
-  if (latency < connection.minLatency) connection.minLatency = latency;
-  if (latency > connection.maxLatency) connection.maxLatency = latency;
   ctx.stats.packetsSent++;
-  ctx.stats.latency.add(latency);
   ctx.work.spend((out.length - frame) >> bytesShift);
   ctx.stats.replySize(out.length - frame - 4);
 }

@@ -1,6 +1,7 @@
 import { parseEnsembleConfig } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { healthOf } from '../../../cluster/members.ts';
+import { Metrics } from '../../../metrics/registry.ts';
 import type { ApiParts } from '../context/call.ts';
 import { Survey } from './survey.ts';
 
@@ -15,12 +16,13 @@ it.each([
   const role = mode === 'leader' ? { state: 'leading', leader: 1 } : { state: 'following', leader: 2 };
   const facts = {
     config: {},
+    metrics: new Metrics(),
     version: '3.9.5',
     ensemble: () => ({ sid: 1, config, learners, ...role }),
     serving: () => ({ serving: true }),
     mode: () => mode,
     lastZxid: () => 1,
   };
-  const host = { engine: { inspect: () => ({ stats: { latency: { count: 0 } }, connections: new Set() }) } };
+  const host = { engine: { inspect: () => ({ connections: new Set() }) } };
   expect(healthOf(await new Survey().status({ facts, host } as unknown as ApiParts))).toBe(health);
 });

@@ -7,6 +7,7 @@ import type { HostPort, Member } from '@corral/protocol';
 import type { EnsembleStatus } from '../../../status/server-status.ts';
 import { askServer, clientEndpoint, clusterStatus, shortVersion } from '../../../cluster/index.ts';
 import type { ClusterStatus, Seen, ServerFacts } from '../../../cluster/index.ts';
+import { requestLatency } from '../../../metrics/replica-metrics.ts';
 import type { ApiParts } from '../context/call.ts';
 
 type Parts = Pick<ApiParts, 'facts' | 'host'>;
@@ -72,14 +73,13 @@ const unaskedFacts = ({ role }: Member, { state }: EnsembleStatus): ServerFacts 
 function ownFacts({ facts, host }: Parts): ServerFacts {
   const { serving, reason } = facts.serving();
   if (!serving) return { kind: 'not serving', reason };
-  const { stats, connections } = host.engine.inspect();
-  const { count, min, sum, max } = stats.latency;
+  const { connections } = host.engine.inspect();
   return {
     kind: 'serving',
     mode: facts.mode(),
     zxid: BigInt(facts.lastZxid()),
     clients: connections.size,
-    latencyMs: count === 0 ? null : { min, avg: sum / count, max },
+    latencyMs: requestLatency(facts.metrics),
     version: shortVersion(facts.version),
   };
 }
