@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { buildAdminApp } from '../../../../packages/server/src/http/admin/admin-server.ts';
 import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
+import { channelOf } from '../../../../packages/server/src/http/api/web/channel.ts';
 import { serveUi } from '../../../../packages/server/src/http/api/web/ui.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-ui-'));
@@ -18,7 +19,7 @@ for (const name of ['secret.txt', 'ui/index.html', 'ui/assets/a-1.js', 'ui/asset
 async function get(url: string, headers: Record<string, string> = {}, directory = 'ui/') {
   const facts = fakeStatus();
   const extend = (scope: Parameters<typeof serveUi>[0]): void =>
-    serveUi(scope, facts.config, pathToFileURL(join(dir, directory)));
+    serveUi(scope, (request) => channelOf(request, facts.config), pathToFileURL(join(dir, directory)));
   await using app = await buildAdminApp(facts, { extend });
   return await app.inject({ url, headers });
 }

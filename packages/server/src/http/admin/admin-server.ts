@@ -57,8 +57,6 @@ export interface AdminServer {
 
 type CommandCaller = Caller & { readonly method: string };
 
-type Purpose = 'admin' | 'metrics';
-
 const limits = {
   bodyBytesMax: 16384,
   headerBytesMax: 16384,
@@ -125,7 +123,7 @@ async function listenSecurely(
   return listen(app, (await addressesToBind(host))[0] ?? host, port, 'https');
 }
 
-async function listen(app: FastifyInstance, host: string, port: number, scheme = 'http'): Promise<AdminServer> {
+export async function listen(app: FastifyInstance, host: string, port: number, scheme = 'http'): Promise<AdminServer> {
   await app.listen({ host, port });
   const bound = app.server.address() as AddressInfo;
   const shownHost = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
@@ -134,7 +132,7 @@ async function listen(app: FastifyInstance, host: string, port: number, scheme =
 
 /** Builds the AdminServer without binding a port. */
 export async function buildAdminApp(facts: ServerStatus, options: AdminOptions = {}): Promise<FastifyInstance> {
-  const app = await buildApp(facts, 'admin', options);
+  const app = await buildApp(options, facts.config.adminCommandUrl, new KnownHosts(facts, facts.config.adminAddress));
   const limiter = new RateLimiter(facts.config.adminRateLimitMs);
   const base = facts.config.adminCommandUrl;
   const names = [...commands, ...privileged].map(({ name }) => name).sort();
@@ -175,7 +173,8 @@ export async function buildAdminApp(facts: ServerStatus, options: AdminOptions =
 }
 
 export async function buildMetricsApp(facts: ServerStatus, options: AdminOptions = {}): Promise<FastifyInstance> {
-  const app = await buildApp(facts, 'metrics', options);
+  // Prometheus may scrape the metrics port under any service name.
+  const app = await buildApp(options, facts.config.adminCommandUrl);
   serveMetrics(app, facts);
   return app;
 }
@@ -189,7 +188,12 @@ function serveMetrics(app: FastifyInstance, facts: ServerStatus): void {
     });
 }
 
-async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOptions): Promise<FastifyInstance> {
+/** An HTTP server with its limits and cross-site checks, and no routes. Without `hosts`, it accepts every Host. */
+export async function buildApp(
+  options: AdminOptions,
+  commandUrl: string,
+  hosts?: KnownHosts,
+): Promise<FastifyInstance> {
   const { fastify } = await import('fastify');
   const { badAddress } = options;
   const app = fastify({
@@ -208,9 +212,7 @@ async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOpt
     },
   });
   limitConnections(app.server, limits.connectionsMax);
-  // Prometheus may scrape the metrics port under any service name.
-  const hosts = purpose === 'admin' ? new KnownHosts(facts, facts.config.adminAddress) : undefined;
-  checkRequests(app, hosts, facts.config.adminCommandUrl, options.warn);
+  checkRequests(app, hosts, commandUrl, options.warn);
   app.removeAllContentTypeParsers();
   // Pass the body of a restore on as a stream, which exempts it from the body size limit.
   app.addContentTypeParser('*', (_, payload, done) => {

@@ -1,7 +1,7 @@
 // The arguments and results of the HTTP API's handlers. The routes themselves are a table in @corral/api.
 
 import type { Readable } from 'node:stream';
-import type { RouteName, RouteOutput, RouteRequest, Routes } from '@corral/api';
+import type { RouteName, RouteOutput, RouteRequest, Routes, TopicName } from '@corral/api';
 import type { AuditEvent } from '@corral/core';
 import type { FastifyReply } from 'fastify';
 import type { ServerStatus } from '../../../status/server-status.ts';
@@ -12,7 +12,9 @@ import type { RecentEvent } from '../../../security/audit-log.ts';
 import type { MetricsHistory } from '../../../metrics/history.ts';
 import type { Scans } from '../../../util/scans.ts';
 import type { Session } from '../session/session.ts';
-import type { Caller } from '../web/callers.ts';
+import type { Authorized, Caller } from '../web/callers.ts';
+import type { Feed } from './feed.ts';
+import type { HistoryAccess, TreeAccess } from './tree-access.ts';
 
 /** The parts of a server that its API works with. */
 export interface ApiParts {
@@ -27,28 +29,42 @@ export interface ApiParts {
   readonly onError: (error: unknown) => void;
 }
 
-/** The context of one API request, whose caller is already authorized for the route. */
-export interface Call extends ApiParts {
-  readonly caller: Caller;
-  /** The ZooKeeper session shared by all HTTP callers with the same identities. It connects on first use. */
-  readonly session: Session;
+/** The context of one API request, in a server or in `corral console`. Its caller is authorized for the route. */
+export interface TreeCall extends Pick<ApiParts, 'onError'> {
+  readonly caller: Authorized;
+  readonly tree: TreeAccess;
+  readonly past: HistoryAccess;
+  /** `path` is empty for a topic that takes none. Throws ProblemError to refuse the topic. */
+  readonly subscribe: (topic: TopicName, path: string) => Feed<TopicName> | Promise<Feed<TopicName>>;
   /** Runs work in time slices. Use it for anything that may take longer than a millisecond. */
   readonly scans: Scans;
-  readonly history: MetricsHistory;
-  readonly timeline: Timeline;
   /** True if `console.mask` matches the path; the node's data must then be withheld. */
   readonly isMasked: (path: string) => boolean;
   /** Aborted when the response is complete or the caller disconnects. */
   readonly signal: AbortSignal;
-  /** Describes the change for the audit log, on routes that need `administer`. */
-  readonly describe: (detail: string) => void;
   /** For setting response headers. */
   readonly reply: FastifyReply;
+}
+
+/** The context of one API request in a server. */
+export interface Call extends ApiParts, TreeCall {
+  readonly caller: Caller;
+  /** The ZooKeeper session shared by all HTTP callers with the same identities. It connects on first use. */
+  readonly session: Session;
+  readonly history: MetricsHistory;
+  readonly timeline: Timeline;
+  /** Describes the change for the audit log, on routes that need `administer`. */
+  readonly describe: (detail: string) => void;
 }
 
 type Answer<N extends RouteName> = Routes[N]['response'] extends string ? Readable : RouteOutput<N>;
 
 /** The handler of one API route. It throws ProblemError to send an error response. */
-export type Handler<N extends RouteName> = (request: RouteRequest<N>, call: Call) => Answer<N> | Promise<Answer<N>>;
+export type Handler<N extends RouteName, C = Call> = (
+  request: RouteRequest<N>,
+  call: C,
+) => Answer<N> | Promise<Answer<N>>;
 
-export type Handlers = { readonly [N in RouteName]: Handler<N> };
+export type Handlers<C = Call> = { readonly [N in RouteName]: Handler<N, C> };
+
+export type TreeHandlers = Handlers<TreeCall>;

@@ -2,7 +2,6 @@
 // queues up for a slow reader, and all changes between two polls become one event.
 
 import type { EventData, TopicName } from '@corral/api';
-import type { Call } from './call.ts';
 
 /** The result of polling a topic: undefined without changes, `lost` if they are no longer available. */
 export type Polled<N extends TopicName> = EventData<N> | undefined | 'lost';
@@ -17,8 +16,3 @@ export interface Feed<N extends TopicName> {
   isFlooded?: boolean;
   close?(): void;
 }
-
-/** Subscribes. `path` is empty for a topic that takes none. Throws ProblemError to refuse the topic. */
-export type FeedSource<N extends TopicName> = (path: string, call: Call) => Feed<N> | Promise<Feed<N>>;
-
-export type FeedSources = { readonly [N in TopicName]: FeedSource<N> };

@@ -5,10 +5,9 @@ import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises'
 import { ProblemError, topics } from '@corral/api';
 import type { EventData, EventName, TopicName } from '@corral/api';
 import { formatZxid } from '@corral/protocol';
-import type { Call } from '../context/call.ts';
+import type { TreeCall } from '../context/call.ts';
 import { refusalFor } from '../web/callers.ts';
 import type { Feed } from '../context/feed.ts';
-import { feeds } from './feeds.ts';
 
 export const streamLimits = {
   pollMs: 250,
@@ -34,7 +33,7 @@ const eventText = (name: EventName, json: string, id: number): string =>
 
 export class EventStream {
   readonly output = new PassThrough();
-  readonly #call: Call;
+  readonly #call: TreeCall;
   readonly #feeds: { readonly name: TopicName; readonly feed: Feed<TopicName> }[] = [];
   /** The client of this event stream has been sent all events up to this zxid. */
   #position = 0;
@@ -42,12 +41,12 @@ export class EventStream {
   /** True if a poll was skipped because of backpressure. */
   #wasStalled = false;
 
-  constructor(call: Call) {
+  constructor(call: TreeCall) {
     this.#call = call;
   }
 
   get #lastZxid(): number {
-    return this.#call.host.engine.inspect().tree.lastZxid;
+    return this.#call.tree.lastZxid();
   }
 
   get #pauseMs(): number {
@@ -78,7 +77,7 @@ export class EventStream {
     try {
       const refusal = refusalFor(this.#call.caller, topics[name].needs);
       if (refusal !== undefined) throw refusal;
-      this.#feeds.push({ name, feed: await feeds[name](path, this.#call) });
+      this.#feeds.push({ name, feed: await this.#call.subscribe(name, path) });
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error;
       const event: EventData<'refused'> = { topic: text, problem: error.problem };
@@ -107,7 +106,7 @@ export class EventStream {
     const [after, upTo] = [this.#position, this.#lastZxid];
     this.#position = upTo;
     // Send `reset` if the reader's zxid is ahead of this server, or precedes the last snapshot restore.
-    if (after > upTo || after < this.#call.host.restoredAt) return this.#reset();
+    if (after > upTo || after < this.#call.tree.restoredAt()) return this.#reset();
     const events: (readonly [TopicName, string])[] = [];
     let [characters, isLost] = [0, false];
     for (const { name, feed } of this.#feeds) {

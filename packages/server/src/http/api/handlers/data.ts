@@ -4,12 +4,12 @@ import { ProblemError } from '@corral/api';
 import type { Encoding, Node, NodeAcl, Operation, RouteOutput } from '@corral/api';
 import { createModes, errorCodes, formatZxid, opcodes, openAcl, ops, pathProblem, records } from '@corral/protocol';
 import type { JuteReader, JuteWriter, OpRequest, OpRow, Stat } from '@corral/protocol';
-import type { Call, Handlers } from '../context/call.ts';
+import type { TreeCall, TreeHandlers } from '../context/call.ts';
 import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
 import { checkRead, createIf, setTag, writeIf } from './preconditions.ts';
 import type { VersionField } from './preconditions.ts';
 import { problemOfCode } from '../session/session.ts';
-import { TreeReader } from '../tree/reader.ts';
+import { fullRequest, relativePath } from '../common/chroot.ts';
 import { aclOf, bytesOf, contentJson, statJson } from '../common/values.ts';
 
 export const dataHandlers = {
@@ -21,20 +21,20 @@ export const dataHandlers = {
   'POST /node': async ({ query, body, ...conditions }, call) => {
     const { name, request, isSequential } = creationOf({ ...query, ...body }, call);
     const { response, zxid } = await createIf(call, conditions, { ...query, isSequential }, () =>
-      call.session.call(name, request),
+      call.tree.call(name, request),
     ).catch(withCurrent(call));
     return written(call, response.path!, response.stat, zxid);
   },
   'PUT /node': async ({ query: { path }, body, ...conditions }, call) => {
     const data = bytesOf(body);
     const { response, zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
-      call.session.call('setData', { path, data, version }, czxid),
+      call.tree.call('setData', { path, data, version }, czxid),
     ).catch(withCurrent(call));
     return written(call, path, response.stat, zxid);
   },
   'DELETE /node': async ({ query: { path }, ...conditions }, call) => {
     const { zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
-      call.session.call('delete', { path, version }, czxid),
+      call.tree.call('delete', { path, version }, czxid),
     ).catch(withCurrent(call));
     return { path, zxid: formatZxid(zxid) };
   },
@@ -46,16 +46,16 @@ export const dataHandlers = {
   'PUT /acl': async ({ query: { path }, body, ...conditions }, call) => {
     const acl = aclOf(body.acl);
     const { response, zxid } = await writeIf(call, conditions, path, 'aversion', ({ version, czxid }) =>
-      call.session.call('setACL', { path, acl, version }, czxid),
+      call.tree.call('setACL', { path, acl, version }, czxid),
     ).catch(withCurrent(call, 'currentAcl'));
     return written(call, path, response.stat, zxid, 'aversion');
   },
   'POST /multi': ({ body }, call) => multi(call, body.ops).catch(withCurrent(call)),
-  'POST /sync': async (_, { session }) => ({ zxid: formatZxid((await session.call('sync', { path: '/' })).zxid) }),
-} satisfies Partial<Handlers>;
+  'POST /sync': async (_, { tree }) => ({ zxid: formatZxid((await tree.call('sync', { path: '/' })).zxid) }),
+} satisfies Partial<TreeHandlers>;
 
 function written(
-  call: Call,
+  call: TreeCall,
   path: string,
   stat: Stat,
   zxid: number,
@@ -66,31 +66,19 @@ function written(
   return { path, stat: json, zxid: formatZxid(zxid) };
 }
 
-async function readNode({ session, host, isMasked }: Call, path: string, encoding?: Encoding): Promise<Node> {
-  const { data, stat } = (await session.call('getData', { path, watch: false })).response;
-  // Read the tree directly: the client protocol does not report whether a node is a container or has a TTL.
-  const { tree } = host.engine.inspect();
-  const node = tree.find(path);
-  const kind = node >= 0 ? tree.kind(node) : stat.ephemeralOwner === 0n ? 'persistent' : 'ephemeral';
-  const ttl = kind === 'ttl' && { ttlMs: tree.ttlMs(node) };
+async function readNode({ tree, isMasked }: TreeCall, path: string, encoding?: Encoding): Promise<Node> {
+  const { data, stat } = (await tree.call('getData', { path, watch: false })).response;
+  const kind = tree.kindOf(path, stat);
   await pauseIfLarge(data?.length ?? 0);
   const content = contentJson(data, isMasked(path), encoding);
   await pauseIfLarge(data?.length ?? 0);
-  return { path, ...content, stat: statJson(stat), kind, ...ttl };
+  return { path, ...content, stat: statJson(stat), ...kind };
 }
 
-/** Reads an ACL from the tree in time slices: getACL would encode tens of thousands of entries without yielding. */
-async function readAcl(call: Call, path: string): Promise<NodeAcl> {
-  // Call exists for session ordering and throttling. Ignore NoAuth: ADMIN suffices for reading an ACL, but not for
-  // exists.
-  await call.session.call('exists', { path, watch: false }).catch((error: unknown) => {
-    if (!(error instanceof ProblemError && ['NoAuth', 'NoNode'].includes(error.problem.code))) throw error;
-  });
-  return call.scans.run((pace) => new TreeReader(call).acl(path, pace), call.signal);
-}
+const readAcl = ({ tree }: TreeCall, path: string): Promise<NodeAcl> => tree.acl(path);
 
 /** Adds the current value to a BadVersion, if the caller may read it. */
-function withCurrent(call: Call, field: 'current' | 'currentAcl' = 'current') {
+function withCurrent(call: TreeCall, field: 'current' | 'currentAcl' = 'current') {
   return async (error: unknown): Promise<never> => {
     if (error instanceof ProblemError && error.problem.code === 'BadVersion') {
       const read = field === 'current' ? readNode : readAcl;
@@ -102,7 +90,7 @@ function withCurrent(call: Call, field: 'current' | 'currentAcl' = 'current') {
 
 type Creation = Omit<Extract<Operation, { op: 'create' }>, 'op'>;
 
-function creationOf(creation: Creation, { host }: Call) {
+function creationOf(creation: Creation, { tree }: TreeCall) {
   const { path, mode, ttlMs, acl } = creation;
   const hasTtl = mode === 'ttl' || mode === 'sequentialTtl';
   const isSequential = mode === 'persistentSequential' || mode === 'sequentialTtl';
@@ -110,7 +98,7 @@ function creationOf(creation: Creation, { host }: Call) {
   if (problem !== undefined) throw new ProblemError('BadRequest', `path: ${problem}`);
   if (hasTtl !== (ttlMs !== undefined))
     throw new ProblemError('BadRequest', 'ttlMs: required for the modes ttl and sequentialTtl, and invalid for others');
-  if (hasTtl && !host.options.extendedTypes)
+  if (hasTtl && tree.refusesTtl)
     throw new ProblemError('Unimplemented', 'TTL nodes need the setting extendedTypesEnabled=true', { path });
   const request: OpRequest<'createTTL'> = {
     path,
@@ -126,7 +114,7 @@ function creationOf(creation: Creation, { host }: Call) {
   } as const;
 }
 
-function partOf(operation: Operation, call: Call): { readonly row: OpRow; readonly request: unknown } {
+function partOf(operation: Operation, call: TreeCall): { readonly row: OpRow; readonly request: unknown } {
   if (operation.op === 'set') return { row: ops.setData, request: { ...operation, data: bytesOf(operation) } };
   if (operation.op !== 'create') return { row: ops[operation.op], request: operation };
   const { name, request } = creationOf(operation, call);
@@ -136,7 +124,7 @@ function partOf(operation: Operation, call: Call): { readonly row: OpRow; readon
 const valuesPerOperation = 4;
 const weightOf = ({ length }: readonly unknown[]): number => length * valuesPerOperation * bytesPerValue;
 
-async function multi(call: Call, operations: readonly Operation[]): Promise<RouteOutput<'POST /multi'>> {
+async function multi(call: TreeCall, operations: readonly Operation[]): Promise<RouteOutput<'POST /multi'>> {
   await pauseIfLarge(weightOf(operations));
   const parts = operations.map((operation) => ({ ...partOf(operation, call), path: operation.path }));
   const { results, zxid } = await sendMulti(call, parts);
@@ -151,27 +139,29 @@ async function multi(call: Call, operations: readonly Operation[]): Promise<Rout
 }
 
 /** Sends a multi in the caller's session. Rejects with the API error of the operation that failed. */
-async function sendMulti(call: Call, parts: readonly { row: OpRow; request: unknown; path: string }[]) {
-  const weight = weightOf(parts);
+async function sendMulti(call: TreeCall, parts: readonly { row: OpRow; request: unknown; path: string }[]) {
+  const [weight, { chroot }] = [weightOf(parts), call.tree];
   const write = (to: JuteWriter): void => {
     for (const { row, request } of parts) {
       records.multiHeader.write(to, { type: row.code, done: false, err: -1 });
-      row.request.write(to, request);
+      row.request.write(to, fullRequest(chroot, request));
     }
     records.multiHeader.write(to, { type: -1, done: true, err: -1 });
   };
-  const { response, zxid } = await call.session.send(opcodes.multi, write, { weight });
+  const { response, zxid } = await call.tree.send(opcodes.multi, write, { weight });
   const results = parts.map(({ row, path }, index) => {
     const result = resultOf(response, row);
     // In a failed multi, the operations before the failing one have code 0, so the first error is the cause.
     if (result.code !== errorCodes.Ok) throw problemOfCode(result.code, path, index);
-    return { path: result.path ?? path, stat: result.stat };
+    return { path: result.path === undefined ? path : relativePath(chroot, result.path), stat: result.stat };
   });
   await pauseIfLarge(weight);
   return { results, zxid };
 }
 
 function resultOf(from: JuteReader, row: OpRow): { code: number; path?: string; stat?: Stat } {
-  const isError = records.multiHeader.read(from).type === -1;
-  return isError ? { code: from.int() } : { code: errorCodes.Ok, ...(row.response.read(from) as object) };
+  const { type } = records.multiHeader.read(from);
+  if (type === -1) return { code: from.int() };
+  // Apache may answer a create2 like a create, without the Stat.
+  return { code: errorCodes.Ok, ...((type === opcodes.create ? ops.create : row).response.read(from) as object) };
 }

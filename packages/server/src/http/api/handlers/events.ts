@@ -3,7 +3,7 @@
 import { ProblemError, topics } from '@corral/api';
 import type { Topic, TopicName } from '@corral/api';
 import { pathProblem } from '@corral/protocol';
-import type { Handlers } from '../context/call.ts';
+import type { TreeHandlers } from '../context/call.ts';
 import { EventStream } from '../events/stream.ts';
 import type { Subscription } from '../events/stream.ts';
 
@@ -36,7 +36,7 @@ export function eventHandlers() {
       call.reply.header('x-accel-buffering', 'no'); // for nginx
       return stream.output;
     },
-  } satisfies Partial<Handlers>;
+  } satisfies Partial<TreeHandlers>;
 }
 
 /** The stream limit that was reached, if any. Counts by account, because users may share or change addresses. */

@@ -1,6 +1,6 @@
 // The handler of each route. A route without one does not compile.
 
-import type { Handlers } from '../context/call.ts';
+import type { Handlers, TreeHandlers } from '../context/call.ts';
 import { changeHandlers } from './changes.ts';
 import { clientHandlers } from './clients.ts';
 import { dataHandlers } from './data.ts';
@@ -12,21 +12,27 @@ import { metaHandlers } from './meta.ts';
 import { pastHandlers } from './past.ts';
 import { sessionHandlers } from './sessions.ts';
 import { settingHandlers } from './settings.ts';
-import { treeHandlers } from './tree.ts';
+import { scanHandlers } from './tree.ts';
 import type { Callers } from '../web/callers.ts';
+
+/** The handlers that need only a tree, which `corral console` serves too. */
+export const treeHandlers = () =>
+  ({
+    ...dataHandlers,
+    ...scanHandlers,
+    ...pastHandlers(),
+    ...eventHandlers(),
+    ...metaHandlers(),
+  }) satisfies Partial<TreeHandlers>;
 
 /** Stateful handler groups are factories, called once per server. */
 export const handlersOf = (callers: Callers): Handlers => ({
   ...loginHandlers(callers),
-  ...dataHandlers,
   ...treeHandlers(),
   ...ensembleHandlers(),
   ...historyHandlers(),
-  ...pastHandlers(),
   ...clientHandlers(callers),
-  ...eventHandlers(),
   ...changeHandlers(),
-  ...metaHandlers(),
   ...sessionHandlers,
   ...settingHandlers,
 });

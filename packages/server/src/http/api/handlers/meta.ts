@@ -3,12 +3,12 @@
 import { openApiSteps } from '@corral/api';
 import type { RouteOutput } from '@corral/api';
 import { corralVersion } from '../../../util/version.ts';
-import type { Handlers } from '../context/call.ts';
+import type { TreeHandlers } from '../context/call.ts';
 
 export function metaHandlers() {
   let document: RouteOutput<'GET /openapi.json'> | undefined;
   return {
     'GET /openapi.json': async (_, { scans, signal }) =>
       (document ??= await scans.run(() => openApiSteps(corralVersion), signal)),
-  } satisfies Partial<Handlers>;
+  } satisfies Partial<TreeHandlers>;
 }

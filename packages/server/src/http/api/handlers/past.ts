@@ -1,7 +1,9 @@
 // Handlers that replay the history: revisions, deleted nodes and restores.
 
 import { ProblemError } from '@corral/api';
-import type { Handlers } from '../context/call.ts';
+import type { Archive } from '../../../history/archive.ts';
+import { fullPath, relativeJson } from '../common/chroot.ts';
+import type { TreeCall, TreeHandlers } from '../context/call.ts';
 import { deletionsPage } from '../operations/deletions.ts';
 import { Replays, searchesMax } from '../operations/replays.ts';
 import { applyRestore, planJson, planRestore } from '../operations/restore-plan.ts';
@@ -10,22 +12,34 @@ import { revisionsPage } from '../operations/revisions.ts';
 /** A part of a plan is useless, so a plan has no deadline. It ends when its caller disconnects. */
 const plansMax = 2;
 
+/** Runs `work` with full paths, as the log has them. */
+async function replayed<Q extends { readonly path: string }, T>(
+  replays: Replays,
+  query: Q,
+  call: TreeCall,
+  work: (archive: Archive, query: Q, call: TreeCall) => Promise<T>,
+): Promise<T> {
+  const { chroot } = call.tree;
+  const full = { ...query, path: fullPath(chroot, query.path) };
+  return relativeJson(chroot, await replays.run(call, (archive) => work(archive, full, call)));
+}
+
 export function pastHandlers() {
   // Restores run one at a time, so that they do not invalidate each other's plans.
   const [searches, plans, restores] = [new Replays(searchesMax), new Replays(plansMax), new Replays()];
   return {
-    'GET /history': ({ query }, call) => searches.run(call, (archive) => revisionsPage(archive, query, call)),
-    'GET /history/deleted': ({ query }, call) => searches.run(call, (archive) => deletionsPage(archive, query, call)),
+    'GET /history': ({ query }, call) => replayed(searches, query, call, revisionsPage),
+    'GET /history/deleted': ({ query }, call) => replayed(searches, query, call, deletionsPage),
     'GET /history/restore': ({ query }, call) =>
-      plans.run(call, async (archive) => planJson(await planRestore(archive, query, call), call)),
+      replayed(plans, query, call, async (archive, full) => planJson(await planRestore(archive, full, call), call)),
     'POST /history/restore': ({ body }, call) =>
-      restores.run(call, async (archive) => {
+      replayed(restores, body, call, async (archive, full) => {
         // A follower must plan with every change that the leader has committed.
-        await call.session.call('sync', { path: '/' });
-        const plan = await planRestore(archive, body, call);
+        await call.tree.call('sync', { path: '/' });
+        const plan = await planRestore(archive, full, call);
         if (plan.id !== body.plan)
           throw new ProblemError('Conflict', 'nodes have changed since the plan, so nothing was restored; plan again');
-        return applyRestore(plan, call);
+        return applyRestore(plan, full, call);
       }),
-  } satisfies Partial<Handlers>;
+  } satisfies Partial<TreeHandlers>;
 }

@@ -5,9 +5,8 @@ import { ProblemError } from '@corral/api';
 import type { Preconditions, ProblemExtras, Stat } from '@corral/api';
 import { errorCodes } from '@corral/protocol';
 import { statJson } from '../common/values.ts';
-import type { Call } from '../context/call.ts';
+import type { TreeCall } from '../context/call.ts';
 import { problemOfCode } from '../session/session.ts';
-import { TreeReader } from '../tree/reader.ts';
 
 /** The Stat field that an ETag is based on: `version` for data, `aversion` for the ACL. */
 export type VersionField = 'version' | 'aversion';
@@ -18,7 +17,7 @@ const attemptsMax = 10;
 
 const tagOf = (stat: Stat, field: VersionField): string => `${stat[field]}-${stat.czxid}`;
 
-export function setTag({ reply }: Call, stat: Stat, field: VersionField): void {
+export function setTag({ reply }: TreeCall, stat: Stat, field: VersionField): void {
   void reply.header('etag', `"${tagOf(stat, field)}"`);
 }
 
@@ -39,7 +38,7 @@ function matches(tags: NonNullable<Preconditions['ifMatch']>, stat: Stat, field:
  * fails.
  */
 export function checkRead(
-  call: Call,
+  call: TreeCall,
   { ifMatch = '*', ifNoneMatch = [] }: Preconditions,
   stat: Stat,
   field: VersionField,
@@ -55,7 +54,7 @@ const hasCode = (error: unknown, code: string): boolean => error instanceof Prob
 
 /** Runs a create under its preconditions. If-Match holds only for an existing node, so with it nothing is ever created. */
 export async function createIf<T>(
-  { session }: Call,
+  { tree }: TreeCall,
   { ifMatch, ifNoneMatch }: Preconditions,
   { path, isSequential }: { readonly path: string; readonly isSequential: boolean },
   create: () => Promise<T>,
@@ -67,8 +66,8 @@ export async function createIf<T>(
   }
   const failed = new ProblemError('BadVersion', 'the condition in If-Match or If-None-Match does not hold', { path });
   if (ifNoneMatch === '*' || isSequential) throw failed;
-  await session.call('sync', { path: '/' });
-  const { response } = await session.call('exists', { path, watch: false }).catch((error: unknown) => {
+  await tree.call('sync', { path: '/' });
+  const { response } = await tree.call('exists', { path, watch: false }).catch((error: unknown) => {
     throw hasCode(error, 'NoNode') ? failed : error;
   });
   const stat = statJson(response.stat);
@@ -85,7 +84,7 @@ interface Expected {
 
 /** Runs a write subject to the request's If-Match and If-None-Match headers. */
 export async function writeIf<T>(
-  call: Call,
+  call: TreeCall,
   conditions: Preconditions,
   path: string,
   field: VersionField,
@@ -110,7 +109,7 @@ export async function writeIf<T>(
  * the pipeline then reports NoAuth or NoNode before BadVersion, and audits the attempt.
  */
 async function expectedOf(
-  call: Call,
+  call: TreeCall,
   { ifMatch = '*', ifNoneMatch }: Preconditions,
   path: string,
   field: VersionField,
@@ -121,13 +120,10 @@ async function expectedOf(
     if (version !== undefined) return { version };
   }
   // Sync first: this server may lag behind the one that issued the ETag.
-  await call.session.call('sync', { path: '/' });
-  // Read the tree directly, because exists needs READ permission.
-  const reader = new TreeReader(call);
-  const node = reader.tree.find(path);
-  if (node < 0) return { version: -farVersion };
-  const stat = reader.stat(node);
+  await call.tree.call('sync', { path: '/' });
+  const stat = await call.tree.peek(path);
+  if (stat === undefined) return { version: -farVersion };
   if (matches(ifMatch, stat, field) && !matches(ifNoneMatch ?? [], stat, field))
-    return { version: stat[field], czxid: reader.tree.czxid(node) };
+    return { version: stat[field], czxid: Number(stat.czxid) };
   return { version: stat[field] < 0 ? farVersion : -farVersion };
 }

@@ -11,8 +11,7 @@ import { pauseMs, shapeOf } from '../../../history/recovery/runs.ts';
 import { startsBackward, zxidAt } from '../../../history/replay.ts';
 import type { Gap } from '../../../history/replay.ts';
 import { cursorOf, partsOfCursor } from '../common/values.ts';
-import type { Call } from '../context/call.ts';
-import { PastAccess } from './past-access.ts';
+import type { TreeCall } from '../context/call.ts';
 import { momentIn } from './replays.ts';
 import { authorJson, searchMs, sinceIn } from './revisions.ts';
 
@@ -33,7 +32,7 @@ function splitsDelete({ snapshots }: Archive, { after, log }: Searched): boolean
 export async function deletionsPage(
   archive: Archive,
   { path, since, until, cursor, limit, ...filter }: RouteRequest<'GET /history/deleted'>['query'],
-  call: Call,
+  call: TreeCall,
 ): Promise<RouteOutput<'GET /history/deleted'>> {
   // A cursor with an offset stays in its range, whose start is 0 if the search has reached the oldest zxid.
   const [end, start, offset] = cursor === undefined ? [archive.lastZxid, 0, 0] : partsOfCursor(cursor, [0, 0, 0]);
@@ -43,7 +42,7 @@ export async function deletionsPage(
   );
   const oldest = await sinceIn(archive, since);
   const search = async (source: Archive, after: number | undefined): Promise<Searched> => {
-    const log = new DeleteLog(path, new PastAccess(call).seesName);
+    const log = new DeleteLog(path, call.past.policy().seesName);
     return { after, log, gaps: await log.read(source, after, upTo) };
   };
   const [nearest, ...earlier] = offset > 0 ? [start || oldest] : startsBackward(archive, { after: oldest, upTo });
@@ -56,8 +55,7 @@ export async function deletionsPage(
     if (wider === undefined) break;
     searched = wider;
   }
-  const { tree } = call.host.engine.inspect();
-  const all = await deletionsIn(searched.log, filter, call.facts.labels, (one) => tree.find(one) >= 0);
+  const all = await deletionsIn(searched.log, filter, call.past.labels(), call.past.exists);
   const listed = all.slice(offset, offset + limit).map(async (deletion) => ({
     ...(await authorJson(deletion.txn, call)),
     previous: formatZxid(deletion.previous),

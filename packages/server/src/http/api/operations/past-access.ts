@@ -2,7 +2,6 @@
 // and other clients' watches. A caller sees a value if it could read the node then and can read it now, and a name if that
 // holds for all ancestors. Past permissions come from a replayed tree, the present tree, or an ACL timeline.
 
-import type { PastValue } from '@corral/api';
 import { accessPath } from '@corral/core';
 import type { AccessRules, EngineView, Identity } from '@corral/core';
 import { parentPath, perms } from '@corral/protocol';
@@ -11,14 +10,12 @@ import type { NodeState, Tree } from '../../../history/nodes.ts';
 import type { PastTree } from '../../../history/past-tree.ts';
 import { isAdministrator } from '../../../status/authorization.ts';
 import type { Span } from '../../../storage/log-records.ts';
-import { aclEntryJson, contentJson } from '../common/values.ts';
 import type { Call } from '../context/call.ts';
 import type { AclTimeline, Instant } from './acl-timeline.ts';
 import { AclTimelines } from './acl-timelines.ts';
 import { pathLengthMax } from './shown-paths.ts';
 import { TreeEvidence } from './tree-evidence.ts';
 
-const aclEntriesMax = 100;
 const noData = new Uint8Array(0);
 
 /** Undefined if no evidence is left. */
@@ -179,19 +176,6 @@ export class PastAccess {
   /** A node that does not exist has no ACL, and hides nothing. */
   allows(acl: readonly Acl[] | undefined, mask: number): boolean {
     return acl === undefined || this.#view.permissions.allows(acl, mask, this.#identities);
-  }
-
-  valueJson(path: string, node: NodeState | undefined, bytesMax: number): PastValue | null {
-    if (node === undefined) return null;
-    const { data, version, kind } = node;
-    const bytes = data?.length ?? 0;
-    let end = bytesMax;
-    // Cut at a UTF-8 character boundary.
-    while (end > bytesMax - 3 && ((data?.at(end) ?? 0) & 0xc0) === 0x80) end--;
-    const acl = node.acl.slice(0, aclEntriesMax).map(aclEntryJson);
-    for (const entry of acl) if (entry.scheme === 'digest') entry.id = entry.id.replace(/:.*/s, ':x');
-    const content = contentJson(data?.subarray(0, end) ?? null, this.#call.isMasked(path));
-    return { ...content, bytes, truncated: bytes > end, version, kind, acl };
   }
 }
 

@@ -6,8 +6,7 @@ import { formatZxid } from '@corral/protocol';
 import type { Archive } from '../../../history/archive.ts';
 import { recoveryOf } from '../../../history/recovery/recovery.ts';
 import type { Recovery } from '../../../history/recovery/recovery.ts';
-import type { Call } from '../context/call.ts';
-import { PastAccess } from './past-access.ts';
+import type { TreeCall } from '../context/call.ts';
 import { authorJson, sinceIn } from './revisions.ts';
 
 const [listedMax, pathsMax] = [50, 10];
@@ -15,11 +14,11 @@ const [listedMax, pathsMax] = [50, 10];
 export async function recoveryFor(
   archive: Archive,
   query: RouteRequest<'GET /history/restore'>['query'],
-  call: Call,
+  call: TreeCall,
 ): Promise<Recovery> {
   const { path, deletion, overwrite } = query;
   if (!query.recursive) throw new ProblemError('BadRequest', '`recursive=false` needs `at`');
-  const access = new PastAccess(call);
+  const access = call.past.policy();
   const recovery = await recoveryOf(archive, {
     path,
     overwrite,
@@ -46,7 +45,7 @@ export async function recoveryFor(
 
 export async function recoveryJson(
   { deleters, leftOut, kept }: Recovery,
-  call: Call,
+  call: TreeCall,
 ): Promise<NonNullable<RestorePlan['recovery']>> {
   const reverted = deleters
     .slice(0, listedMax)

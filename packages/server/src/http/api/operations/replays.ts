@@ -1,4 +1,4 @@
-// Runs replays of this server's data directory, which take turns after each read and share one memory limit.
+// Runs replays of a data directory, which take turns after each read and share one memory limit.
 
 import { ProblemError } from '@corral/api';
 import { byteText } from '@corral/protocol';
@@ -8,7 +8,7 @@ import type { LocalArchive } from '../../../history/cursor.ts';
 import { readMoment } from '../../../history/moment.ts';
 import type { Moment } from '../../../history/moment.ts';
 import { appliedArchive, isInSync } from '../../../status/committed-log.ts';
-import type { Call } from '../context/call.ts';
+import type { Call, TreeCall } from '../context/call.ts';
 import { refusalFor } from '../web/callers.ts';
 
 /** Searches that run at once, and all requests that run or wait. */
@@ -19,14 +19,14 @@ const problemCodes = { notFound: 'NotFound', gap: 'Conflict', conflict: 'Conflic
 export class Replays {
   readonly #runningMax: number;
   /** The memory of each running replay, in bytes. */
-  readonly #running = new Map<Call, number>();
+  readonly #running = new Map<TreeCall, number>();
   readonly #waiting: (() => void)[] = [];
 
   constructor(runningMax = 1) {
     this.#runningMax = runningMax;
   }
 
-  async run<T>(call: Call, work: (archive: Archive) => Promise<T>): Promise<T> {
+  async run<T>(call: TreeCall, work: (archive: Archive) => Promise<T>): Promise<T> {
     const refusal = refusalFor(call.caller, 'read') ?? refusalFor(call.caller, 'inspect');
     if (refusal !== undefined) throw refusal;
     if (this.#running.size + this.#waiting.length >= requestsMax)
@@ -36,7 +36,7 @@ export class Replays {
       if (this.#running.size < this.#runningMax) this.#waiting.shift()!();
     });
     try {
-      const archive = await archiveOf(call);
+      const archive = await call.past.archive();
       return await work({ ...archive, onMemory: (bytes) => this.#charge(call, bytes, archive.memoryMax) });
     } catch (error) {
       throw error instanceof HistoryError ? new ProblemError(problemCodes[error.kind], error.message) : error;
@@ -47,7 +47,7 @@ export class Replays {
   }
 
   /** A replay within its even share is never refused, so large ones cannot lock out small ones. */
-  #charge(call: Call, bytes: number, bytesMax: number): void {
+  #charge(call: TreeCall, bytes: number, bytesMax: number): void {
     this.#running.set(call, bytes);
     if (bytes <= bytesMax / requestsMax || [...this.#running.values()].reduce((a, b) => a + b) <= bytesMax) return;
     throw new ProblemError(

@@ -1,6 +1,6 @@
 // The pages of `GET /history`.
 
-import type { RouteOutput, RouteRequest } from '@corral/api';
+import type { PastValue, RouteOutput, RouteRequest } from '@corral/api';
 import { formatSessionId, formatZxid } from '@corral/protocol';
 import { unlessLate } from '../../../history/archive.ts';
 import type { Archive } from '../../../history/archive.ts';
@@ -10,11 +10,11 @@ import type { PastTree } from '../../../history/past-tree.ts';
 import { joinGaps, replay, startsBackward, zxidAt, zxidSince } from '../../../history/replay.ts';
 import type { Gap } from '../../../history/replay.ts';
 import { changesScope } from '../../../history/scope.ts';
-import { cursorOf, partsOfCursor } from '../common/values.ts';
-import type { Call } from '../context/call.ts';
-import { PastAccess } from './past-access.ts';
+import { aclEntryJson, contentJson, cursorOf, partsOfCursor } from '../common/values.ts';
+import type { TreeCall } from '../context/call.ts';
 import { momentIn } from './replays.ts';
 
+const aclEntriesMax = 100;
 const dataBytesMax = 64 << 10;
 /** A page ends once its paths, values and ACLs take this many bytes. */
 const pageBytes = 2 << 20;
@@ -54,9 +54,9 @@ class Page {
 export async function revisionsPage(
   archive: Archive,
   { path, recursive, since, cursor, limit }: RouteRequest<'GET /history'>['query'],
-  call: Call,
+  call: TreeCall,
 ): Promise<RouteOutput<'GET /history'>> {
-  const [access, scope] = [new PastAccess(call), changesScope(path, recursive ? Infinity : 0)];
+  const [access, scope] = [call.past.policy(), changesScope(path, recursive ? Infinity : 0)];
   const [newest, indexEnd] = cursor === undefined ? [archive.lastZxid, wholeTxn] : partsOfCursor(cursor, [0, 0]);
   const oldest = await sinceIn(archive, since);
   const deadline = performance.now() + searchMs;
@@ -97,16 +97,29 @@ export async function revisionsPage(
     cause: txn.cause,
     op,
     path: at,
-    before: access.valueJson(at, before, dataBytesMax),
-    after: access.valueJson(at, after, dataBytesMax),
+    before: valueJson(before, call.isMasked(at), dataBytesMax),
+    after: valueJson(after, call.isMasked(at), dataBytesMax),
   }));
   return { revisions: await Promise.all(revisions), next, gaps: gaps.map(gapJson) };
+}
+
+export function valueJson(node: NodeState | undefined, isMasked: boolean, bytesMax: number): PastValue | null {
+  if (node === undefined) return null;
+  const { data, version, kind } = node;
+  const bytes = data?.length ?? 0;
+  let end = bytesMax;
+  // Cut at a UTF-8 character boundary.
+  while (end > bytesMax - 3 && ((data?.at(end) ?? 0) & 0xc0) === 0x80) end--;
+  const acl = node.acl.slice(0, aclEntriesMax).map(aclEntryJson);
+  for (const entry of acl) if (entry.scheme === 'digest') entry.id = entry.id.replace(/:.*/s, ':x');
+  const content = contentJson(data?.subarray(0, end) ?? null, isMasked);
+  return { ...content, bytes, truncated: bytes > end, version, kind, acl };
 }
 
 export const sinceIn = (archive: Archive, since: string | undefined): Promise<number | undefined> =>
   zxidSince(archive, since === undefined ? undefined : momentIn(archive, since));
 
-export async function authorJson({ zxid, time, session }: TxnInfo, { facts }: Call) {
-  const client = (await facts.labels.labelAt(session, zxid)) ?? null;
+export async function authorJson({ zxid, time, session }: TxnInfo, { past }: TreeCall) {
+  const client = (await past.labels().labelAt(session, zxid)) ?? null;
   return { zxid: formatZxid(zxid), time, session: formatSessionId(session), client };
 }

@@ -36,23 +36,29 @@ export interface Caller extends Channel {
   account(): string | undefined;
 }
 
+/** The part of a caller that routes and topics check. */
+export interface Authorized extends Pick<Caller, 'identities' | 'can' | 'isAdministrator' | 'account'> {
+  /** How to get a missing capability, if not from the server's settings. */
+  readonly advice?: string;
+}
+
 interface CallerParts {
   readonly facts: ServerStatus;
   readonly host: EngineHost;
   readonly audit: ((event: AuditEvent) => void) | undefined;
 }
 
-export const isLoggedIn = ({ identities }: Caller): boolean => identities.some(({ scheme }) => scheme !== 'ip');
+export const isLoggedIn = ({ identities }: Authorized): boolean => identities.some(({ scheme }) => scheme !== 'ip');
 
 /** The error for a caller that lacks the capability a route or topic needs; otherwise undefined. */
-export function refusalFor(caller: Caller, needs: Route['needs']): ProblemError | undefined {
+export function refusalFor(caller: Authorized, needs: Route['needs']): ProblemError | undefined {
   if (needs === 'nothing') return undefined;
   const can = caller.can();
   if (can[needs]) return undefined;
   if (!can.read && !isLoggedIn(caller))
     return new ProblemError('LoginRequired', 'log in with POST /api/v1/login, or send the header Authorization');
   const advice = needs === 'write' ? 'set console.mode=write, or name it in console.users' : 'see console.users';
-  return new ProblemError('Forbidden', `this caller may not ${capabilities[needs]}; ${advice}`);
+  return new ProblemError('Forbidden', `this caller may not ${capabilities[needs]}; ${caller.advice ?? advice}`);
 }
 
 const hashOf = (credentials: Credentials): string =>
@@ -75,9 +81,7 @@ export class Callers {
    */
   identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
     const channel = channelOf(request, this.#parts.facts.config);
-    const { authorization, 'sec-fetch-site': site } = request.headers;
-    // Refuse pages on other ports of this host: their images and links send the cookie but no Origin header.
-    if (site === 'same-site') throw new ProblemError('Forbidden', 'requests from other sites are not allowed');
+    const { authorization } = request.headers;
     const login = this.logins.of(request);
     const withoutHeader = this.#callerOf(channel, login?.identities ?? [], login);
     if (authorization === undefined) return withoutHeader;

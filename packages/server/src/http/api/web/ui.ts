@@ -5,8 +5,6 @@ import { extname } from 'node:path';
 import { getAsset, isSea } from 'node:sea';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { consolePath, linkTo } from '../../common/links.ts';
-import type { Config } from '../../../config/load.ts';
-import { channelOf } from './channel.ts';
 
 /** The console's build output. The bundler rewrites this URL to the copy in a published package. */
 const builtFiles = new URL('../../../../../console/dist/ui/', import.meta.url);
@@ -41,10 +39,15 @@ const notBuilt =
   '<p>Run <code>npm run build</code>, then load this page again. The <a href="../api/v1/openapi.json">HTTP API</a> and the ' +
   '<a href="../commands">admin commands</a> work without it.</p></html>\n';
 
-export function serveUi(app: FastifyInstance, config: Config, directory: URL = builtFiles): void {
+/** `check` throws to refuse a request. */
+export function serveUi(
+  app: FastifyInstance,
+  check: (request: FastifyRequest) => unknown,
+  directory: URL = builtFiles,
+): void {
   app.get(consolePath.slice(0, -1), (request, reply) => reply.redirect(linkTo(consolePath, request)));
   app.get(`${consolePath}*`, async (request, reply) => {
-    channelOf(request, config);
+    check(request);
     reply.headers(securityHeaders);
     const name = (request.params as Record<string, string>)['*'];
     const isFileName = /^[\w-][\w.-]*(\/[\w-][\w.-]*)*$/.test(name) && mediaTypes.has(extname(name));

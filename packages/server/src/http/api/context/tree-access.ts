@@ -1,0 +1,55 @@
+// The interface between the handlers and the tree. A server implements it with its own state (operations/local-*.ts),
+// and `corral console` with a client. An instance serves one request, with the permissions of its caller.
+
+import type { Node, NodeAcl, RouteOutput, RouteRequest, Stat } from '@corral/api';
+import type { Stat as WireStat } from '@corral/protocol';
+import type { Archive } from '../../../history/archive.ts';
+import type { NodeState } from '../../../history/nodes.ts';
+import type { PastTree } from '../../../history/past-tree.ts';
+import type { LiveTree } from '../../../history/writer/live-tree.ts';
+import type { Plan } from '../../../history/writer/plan.ts';
+import type { ClientLabels } from '../../../storage/label-index.ts';
+import type { Session } from '../session/session.ts';
+
+type Scan<N extends 'GET /tree' | 'GET /search' | 'GET /space'> = (
+  query: RouteRequest<N>['query'],
+) => Promise<RouteOutput<N>>;
+
+/** Paths are relative to `chroot`, except in the encoded records of `send`. Failures are ProblemErrors. */
+export interface TreeAccess extends Pick<Session, 'call' | 'send'> {
+  /** Empty for the whole tree. */
+  readonly chroot: string;
+  readonly requestBytesMax: number;
+  /** True if the server is known to refuse TTL nodes. */
+  readonly refusesTtl: boolean;
+  /** The newest zxid that reads are known to see. */
+  lastZxid(): number;
+  /** The zxid at which a snapshot last replaced the tree, or 0. */
+  restoredAt(): number;
+  kindOf(path: string, stat: WireStat): Pick<Node, 'kind' | 'ttlMs'>;
+  /** The Stat for a precondition; undefined for a missing node. It may bypass the ACL, so it must not be shown. */
+  peek(path: string): Promise<Stat | undefined>;
+  acl(path: string): Promise<NodeAcl>;
+  readonly children: Scan<'GET /tree'>;
+  readonly search: Scan<'GET /search'>;
+  readonly space: Scan<'GET /space'>;
+  /** The tree for the subtree writer. `bytesMax` limits what it reads after each sync. */
+  live(bytesMax: number): LiveTree;
+}
+
+/** What a caller may see of a replayed tree. */
+interface PastPolicy {
+  readonly seesName: (path: string, when?: PastTree | number) => boolean;
+  mayRead(path: string, past: PastTree, revision?: NodeState): boolean;
+}
+
+/** The history of the tree. All paths are full paths, as in the log. */
+export interface HistoryAccess extends Pick<TreeAccess, 'live'> {
+  archive(): Promise<Archive>;
+  labels(): ClientLabels;
+  policy(): PastPolicy;
+  /** True if the node exists now. Without it, the log decides. */
+  readonly exists?: (path: string) => boolean;
+  /** Throws if the restore is known to be wrong or forbidden, before anything is written. */
+  checkPlan(plan: Plan, archive: Archive): Promise<void>;
+}
