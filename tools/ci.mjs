@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash, randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { parts, partsOf } from '../tests/tiers.mjs';
 import { failure, readResult, summaryOf, writeResult } from './test/results.mjs';
 
@@ -14,7 +14,7 @@ const unknown = named.find((name) => !partsOf(tier).includes(name));
 if (unknown !== undefined) {
   if (unknown !== '--help') console.error(`tier ${tier} has no part named ${unknown}`);
   console.error(`usage: .ci/run [full] [--resume] [--list] [PART...]
-  full      every part at full size, with a new seed
+  full      every part at full size, with a new seed, on the Node that the executable ships
   --resume  skips the parts that have passed with these files
   --list    prints the parts as JSON
 parts: ${partsOf('ci').join(' ')}
@@ -42,6 +42,7 @@ const dir = resolve(
     .digest('hex'),
 );
 const seed = process.env.SEED ?? (tier === 'ci' && commit ? parseInt(commit.slice(0, 7), 16) : randomInt(2 ** 28));
+/** @type {NodeJS.ProcessEnv} */
 const env = { ...process.env, TIER: tier, SEED: `${seed}` };
 
 /** @param {string} name */
@@ -51,6 +52,7 @@ for (const name of open) rmSync(join(dir, name), { force: true });
 console.log(`tier ${tier}, SEED=${seed}, parts: ${open.join(' ')}`);
 
 if (await run(['npm', 'run', 'build'])) {
+  if (tier === 'full') await useShippedNode();
   await runProjects(open.filter((name) => parts[name].tier === 'quick'));
   const rest = open.filter((name) => parts[name].tier !== 'quick');
   for (const alone of [undefined, true]) {
@@ -67,6 +69,13 @@ for (const name of chosen)
   console.log(`  ${name}: ${hasPassed(name) ? 'ok' : 'FAILED'}${open.includes(name) ? '' : ' (earlier run)'}`);
 console.log(summaryOf(chosen.map((name) => readResult(dir, name))));
 process.exitCode = chosen.every(hasPassed) ? 0 : 1;
+
+async function useShippedNode() {
+  const build = new URL('../dist/programs/tests/packaging/one-file/build.js', import.meta.url);
+  const { releaseOfNode } = await import(build.href);
+  env.PATH = dirname(await releaseOfNode()) + delimiter + env.PATH;
+  await run(['node', '--print', '"Node " + process.versions.node']);
+}
 
 /** @param {string[]} names */
 async function runProjects(names) {

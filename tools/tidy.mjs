@@ -2,7 +2,7 @@
 // tools check everything that they can.
 
 import { readFileSync, readdirSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -46,7 +46,7 @@ let found = 0;
 /** @param {string} path @param {number} line @param {string} text */
 const report = (path, line, text) => {
   found += 1;
-  console.error(`${relative(root, path)}:${line}: ${text}`);
+  console.error(`${relative(root, path).replaceAll(sep, '/')}:${line}: ${text}`);
 };
 
 for (const path of files(root)) {

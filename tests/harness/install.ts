@@ -69,7 +69,8 @@ export async function javaCompile(file: string, classpath: string): Promise<stri
 
 /** Installs npm packages into a project of their own, and returns its directory. */
 export function npmInstall(name: string, packages: readonly string[]): Promise<string> {
-  return directoryOf(name, packages, (dir) => {
+  // A native addon fits one major version of Node.
+  return directoryOf(name, [...packages, process.versions.modules], (dir) => {
     // Not --prefix: it also hides npm's global configuration.
     mkdirSync(dir);
     writeFileSync(join(dir, 'package.json'), '{}');

@@ -22,7 +22,8 @@ const offences = [
   ['tests', 'Promise.resolve();', 'no-floating-promises'],
 ];
 
-test('every offence is reported under its rule', async () => {
+// Windows restricts symbolic links.
+test.skipIf(process.platform === 'win32')('every offence is reported under its rule', async () => {
   const cwd = tempDir();
   for (const file of ['.oxlintrc.json', 'tools/lint-rules.mjs']) cpSync(asset(file), join(cwd, file));
   symlinkSync(asset('node_modules'), join(cwd, 'node_modules'));

@@ -34,7 +34,7 @@ it('every file that the product reads is decoded by the one reader, or is a list
   const sources = ['cli', 'server', 'testing'].flatMap((name) =>
     readdirSync(new URL(`${name}/src`, packages), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
-      .map((file) => `${name}/src/${file}`),
+      .map((file) => `${name}/src/${file.replaceAll('\\', '/')}`),
   );
   const countIn = (file: string): number => rawReads(readFileSync(new URL(file, packages), 'utf8'));
   expect(sources.filter((file) => countIn(file) !== (exceptions[file]?.length ?? 0))).toEqual([]);

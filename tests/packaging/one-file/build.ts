@@ -32,16 +32,16 @@ export const isLong = process.env.LONG === '1';
 export const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 export const sha256 = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
 
-/** The path of `bin/node`. Its LICENSE is in the parent directory of `bin`. */
+/** The path of `bin/node`. Its LICENSE and headers are in the parent directory of `bin`. */
 export async function releaseOfNode(platform = `linux-${process.arch}` as Platform): Promise<string> {
   const [name, sum] = nodes[platform];
   const directory = join(store, `${name}-${nodeVersion}`);
-  await once(`${name}-${nodeVersion}`, directory, [], async () => {
+  await once(`${name}-${nodeVersion}`, join(directory, 'include'), [], async () => {
     mkdirSync(directory, { recursive: true });
     await run('npm', ['pack', `${name}@${nodeVersion}`], { cwd: directory });
     const archive = join(directory, `${name}-${nodeVersion}.tgz`);
     strictEqual(createHash('sha512').update(readFileSync(archive)).digest('base64'), sum, `checksum of ${name}`);
-    const members = ['package/bin/node', 'package/LICENSE'];
+    const members = ['package/bin/node', 'package/LICENSE', 'package/include'];
     await run('tar', ['-xzf', archive, '--no-same-owner', '--strip-components=1', ...members], { cwd: directory });
     rmSync(archive);
   });

@@ -212,6 +212,13 @@ const limits = {
     'Worker threads that serve client sockets and cached reads. `auto` is the number of cores minus one, at most 8. ' +
       '0 uses only the main thread, which is fastest until it is saturated. Not in Apache.',
   ),
+  nodeInternals: property(
+    'nodeInternals',
+    word(['auto', 'true', 'false']),
+    'auto',
+    'Whether sockets use undocumented parts of Node, which are faster and which `threads` needs. `auto` uses them on ' +
+      'the tested major versions: 20, 22 and 24. Not in Apache.',
+  ),
   clientInputBytesMax: hot(
     property(
       'clientInputBytesMax',

@@ -2,6 +2,8 @@
 
 import { isMainThread } from 'node:worker_threads';
 import { RepeatedNotes, originOf } from '@corral/core';
+import { usesInternals } from '../net/internals.ts';
+import { isWindows } from '../platform/index.ts';
 import { answerFourLetterWord, argumentBytesOf, matchFourLetterWord } from '../four-letter/words.ts';
 import { ConfigError } from '../config/load.ts';
 import type { Config } from '../config/load.ts';
@@ -32,13 +34,19 @@ interface Server {
 export function clientThreads(
   config: Config,
   tls: Tls | undefined,
+  logger: Logger,
   failed: (reason: string) => void,
 ): ClientThreads | undefined {
   if (config.threads === 0) return undefined;
   // Client threads pass sockets by file descriptor. Windows exposes none, and a server inside a worker would close
   // stale descriptors on exit, which may belong to other files by then.
-  if (process.platform === 'win32' || !isMainThread)
+  if (isWindows() || !isMainThread)
     throw new ConfigError(['threads: not available on Windows or inside a worker thread; set threads=0']);
+  if (!usesInternals()) {
+    const reason = `client threads need nodeInternals, which is off on this server (Node ${process.versions.node})`;
+    logger.warn({ key: 'threads', reason }, 'setting ignored');
+    return undefined;
+  }
   return new ClientThreads({ count: config.threads, tickMs: config.tickTimeMs, tls, failed });
 }
 

@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 import { formatHostPort } from '@corral/protocol';
+import { usesInternals } from '../net/internals.ts';
 import { ConfigError, loadConfig } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { trimHeap } from '../host/trim-heap.ts';
@@ -58,7 +59,7 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: A
   const started = await start(loaded, logger, env);
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput and lengthens the pauses.
-  setFlagsFromString('--no-allocation-site-pretenuring');
+  if (usesInternals()) setFlagsFromString('--no-allocation-site-pretenuring');
   if (typeof started === 'number') return started;
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
@@ -154,7 +155,9 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
     ...(securePort !== undefined && {
       tlsClients: formatHostPort({ host: config.secureClientPortAddress ?? '0.0.0.0', port: securePort }),
     }),
-    ...(config.threads > 0 && { threads: config.threads }),
+    ...(config.threads > 0 && usesInternals() && { threads: config.threads }),
+    node: process.versions.node,
+    nodeInternals: usesInternals(),
   };
   const isServing = server.host.engine.isServing;
   const message = isServing ? 'serving clients' : 'listening; clients are served when there is a leader';

@@ -5,6 +5,7 @@ import { run, secureStart } from '@corral/core';
 import type { DiskUsage } from '@corral/core';
 import { formatHostPort, formatZxid } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
+import { chooseInternals } from '../net/internals.ts';
 import type { AdminServer } from '../http/admin/admin-server.ts';
 import type { Api } from '../http/api/api.ts';
 import { Metrics } from '../metrics/registry.ts';
@@ -94,6 +95,7 @@ export class CorralServer {
     const { config } = loaded;
     const { held = noPorts, beforeServing } = options;
     const security = new Security(loaded);
+    chooseInternals(config.nodeInternals);
     await checkPortsAreFree(loaded); // before anything is written
     ensureDirs(config);
     const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], (dir) =>
@@ -151,7 +153,7 @@ export class CorralServer {
     const history = (this.#history = historyOf(this, () => this.#listener));
     const backfill = (this.#backfill = new Backfill(this, logger));
     const labels = (this.#labels = labelsOf(this, history, logger));
-    const threads = (this.#threads = clientThreads(config, security.clientTls, (reason) => this.#halt(reason)));
+    const threads = (this.#threads = clientThreads(config, security.clientTls, logger, (why) => this.#halt(why)));
     const parts: HostParts = {
       options,
       member: membership && {

@@ -3,6 +3,7 @@
 
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { internalHandle } from './internals.ts';
 
 /**
  * Largest direct write, below the high-water mark of Node's sockets. Longer writes use only the stream: a short
@@ -16,7 +17,7 @@ export const directBytesMax = 16_383;
  */
 export function descriptorOf(socket: Socket): number | undefined {
   if ('encrypted' in socket) return undefined;
-  const fd = (socket as { _handle?: { fd?: unknown } | null })._handle?.fd;
+  const fd = (internalHandle(socket) as { fd?: unknown } | undefined)?.fd;
   return typeof fd === 'number' && fd >= 0 ? fd : undefined;
 }
 

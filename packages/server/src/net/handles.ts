@@ -2,6 +2,7 @@
 // These Node internals are undocumented, so they are checked before use; the fallback is ordinary sockets.
 
 import type { Server, Socket } from 'node:net';
+import { internalHandle } from './internals.ts';
 
 export interface Handle {
   readonly fd: number;
@@ -45,16 +46,17 @@ function findLastRead(): Int32Array | undefined {
 
 /** The TCP or TLS handle of a socket, if this runtime allows reading from it directly. */
 export function handleOf(socket: Socket): Handle | undefined {
-  const handle = (socket as { _handle?: Handle | null })._handle;
+  const handle = internalHandle(socket) as Handle | undefined;
+  if (handle === undefined) return undefined;
   lastRead ??= findLastRead();
-  const isUsable = typeof handle?.onread === 'function' && typeof handle.useUserBuffer === 'function';
+  const isUsable = typeof handle.onread === 'function' && typeof handle.useUserBuffer === 'function';
   return isUsable && lastRead !== undefined ? handle : undefined;
 }
 
 /** Makes a listening server pass on handles instead of emitting 'connection', if this runtime allows it. */
 export function acceptHandles(server: Server, keepAlive: boolean, accept: (handle: Handle) => void): void {
-  const listening = (server as { _handle?: ListeningHandle })._handle;
-  const state = findLastRead();
+  const listening = internalHandle(server) as ListeningHandle | undefined;
+  const state = listening && findLastRead();
   if (state === undefined || typeof listening?.onconnection !== 'function') return;
   // Keep ordinary sockets if the handle has no file descriptor (Windows) or lacks a required method.
   if (!(listening.fd >= 0) || methods.some((name) => typeof listening[name] !== 'function')) return;

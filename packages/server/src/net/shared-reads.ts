@@ -3,6 +3,7 @@
 
 import { Socket } from 'node:net';
 import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
+import { internalHandle } from './internals.ts';
 import { bytesRead, handleOf } from './handles.ts';
 
 /** Size of the buffer that all client sockets of a thread share. */
@@ -33,7 +34,7 @@ export const fastSocket = (options: SocketConstructorOpts & { handle?: unknown; 
  * handle, as on Bun.
  */
 export function readAcceptedInto(buffer: Uint8Array, accepted: Socket, received: Received): Socket {
-  const { _handle: handle } = accepted as Socket & { _handle?: { useUserBuffer?: unknown } | null };
+  const handle = internalHandle(accepted) as { useUserBuffer?: unknown } | undefined;
   if (handle?.useUserBuffer === undefined) return readEvents(accepted, received);
   const socket = fastSocket({ handle, onread: readInto(buffer, received) });
   (accepted as { _handle?: unknown })._handle = null;

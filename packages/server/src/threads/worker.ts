@@ -8,6 +8,7 @@ import { createSecureContext } from 'node:tls';
 import { parentPort, workerData } from 'node:worker_threads';
 import { ClientThread, Versions } from '@corral/core/threads';
 import { tlsRefusals } from '@corral/protocol';
+import { chooseInternals } from '../net/internals.ts';
 import { ClientConnection } from '../net/client-connection.ts';
 import { Pacer } from '../net/pacer.ts';
 import { sendBatch } from '../net/send-batch.ts';
@@ -18,6 +19,9 @@ import type { TlsMode } from '../net/tls.ts';
 import type { Tls } from '../security/tls-context.ts';
 import type { ThreadData, ToMain, ToThread } from './messages.ts';
 import { Transit } from './transit.ts';
+
+// Client threads are started only if internals are on.
+chooseInternals('true');
 
 const port = parentPort!;
 const { versions, tickMs, transit: transitMemory } = workerData as ThreadData;

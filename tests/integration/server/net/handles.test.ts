@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { chooseInternals } from '../../../../packages/server/src/net/internals.ts';
 import type { Client } from '../../../../packages/server/src/net/client.ts';
 import { ClientListener } from '../../../../packages/server/src/net/client-listener.ts';
 import { MainSockets } from '../../../../packages/server/src/net/main-sockets.ts';
@@ -14,9 +15,12 @@ const turns = async (): Promise<void> => {
   for (let i = 0; i < 10; i++) await new Promise(setImmediate);
 };
 
-describe.each(['HandleConnection', 'ClientConnection'])('%s', (kind) => {
+describe.each(['on', 'missing', 'off'])('with internals %s', (state) => {
+  const kind = state === 'on' ? 'HandleConnection' : 'ClientConnection';
   async function listening() {
-    if (kind === 'ClientConnection') {
+    chooseInternals(state === 'off' ? 'false' : 'true');
+    onTestFinished(() => chooseInternals('true'));
+    if (state === 'missing') {
       const hidden = vi.spyOn(process as unknown as { binding(): object }, 'binding').mockReturnValue({});
       onTestFinished(() => hidden.mockRestore());
     }

@@ -1,0 +1,34 @@
+// The versions of Node that are shipped, recommended and trusted with internals are the ones that are tested.
+
+import { readFileSync, readdirSync } from 'node:fs';
+import { basename } from 'node:path';
+import { expect, test } from 'vitest';
+import { isTestedRuntime, testedMajors } from '../../packages/server/src/net/internals.ts';
+import { asset } from '../harness/places.ts';
+import { nodeVersion } from '../packaging/one-file/build.ts';
+
+const read = (...path: string[]): string => readFileSync(asset(...path), 'utf8');
+
+test('the image and .nvmrc have the major version of the executable', () => {
+  const major = parseInt(nodeVersion);
+  expect(read('deploy/Dockerfile')).toContain(`node:${major}-`);
+  expect(parseInt(read('.nvmrc'))).toBe(major);
+});
+
+test('internals are on for the versions that the workflow runs, and for no other runtime', () => {
+  const majors = read('.github/workflows/ci.yml').match(/(?<=\bnode: \[?)\d+/g)!;
+  expect(new Set(majors.map(Number))).toEqual(new Set(testedMajors));
+  const runtimes = [{ node: nodeVersion }, { node: '23.0.0' }, { node: nodeVersion, bun: '1.0.0' }];
+  expect(runtimes.map(isTestedRuntime)).toEqual([true, false, false]);
+});
+
+test('the decision page lists every file that uses an internal', () => {
+  const page = read('docs/decisions/0040-node-internals.md');
+  const users = readdirSync(asset('packages/server/src'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => /(?<!\.test)\.ts$/.test(file))
+    .filter((file) =>
+      /\b_handle\b|\.binding\(|internalHandle|setFlagsFromString/.test(read('packages/server/src', file)),
+    );
+  expect(users).not.toEqual([]);
+  for (const file of users) expect(page).toContain(`/${basename(file)}`);
+});
