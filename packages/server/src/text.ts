@@ -54,3 +54,27 @@ export function shellQuote(text: string): string {
   const asBytes = (found: string): string => `'$'${Buffer.from(found).toString('hex').replaceAll(/../g, '\\x$&')}''`;
   return `'${text.replaceAll("'", String.raw`'\''`).replaceAll(unprintable, asBytes)}'`;
 }
+
+/** Writes every character as \uXXXX. */
+export const unicodeEscapes = (text: string): string =>
+  text.replaceAll(/[^]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** Keeps a client's text from forging a line or driving a terminal. */
+export const escapeControls = (text: string): string => text.replaceAll(unprintable, unicodeEscapes);
+
+/** Escapes a value for a properties file such as zoo.cfg, where a backslash starts an escape. */
+export const propertyValue = (text: string): string => escapeControls(text.replaceAll('\\', '\\\\'));
+
+/** Levenshtein distance. */
+export function editDistance(from: string, to: string): number {
+  let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
+  for (let row = 1; row <= from.length; row++) {
+    const current = [row];
+    for (let column = 1; column <= to.length; column++) {
+      const replaced = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1);
+      current.push(Math.min(replaced, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
+    }
+    previous = current;
+  }
+  return previous[to.length] ?? 0;
+}

@@ -3,6 +3,7 @@
 // stdout is a terminal.
 
 import { randomUUID } from 'node:crypto';
+import { unicodeEscapes as escaped } from '@corral/server/text';
 import type { Context } from './context.ts';
 
 /**
@@ -18,9 +19,6 @@ const own = `\u001b${randomUUID()}`;
 const inPipes = new RegExp(String.raw`${own}|[${controls}]|\r(?!\n)`, 'g');
 const onTerminals = new RegExp(String.raw`${own}|[${controls}${bidiControls}]|\r(?!\n)`, 'g');
 const special = new RegExp(`[${controls}${bidiControls}\\r\\n\\t]`);
-
-const escaped = (text: string): string => text.replace(/[^]/g, codeOf);
-const codeOf = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** Builds an ANSI escape sequence, such as `[31m`, that the output sanitizer lets through to the terminal. */
 export const control = (sequence: string): string => `${own}${sequence}`;

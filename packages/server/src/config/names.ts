@@ -1,5 +1,6 @@
 // Maps a configuration entry to its row in the settings table, or explains why it has none.
 
+import { editDistance } from '../text.ts';
 import { ignoredKeys } from './settings-ignored.ts';
 import { metricsTlsSettings } from './settings-metrics-tls.ts';
 import { auditSettings, kerberosSettings, saslSettings, tlsSettings } from './settings-security.ts';
@@ -119,18 +120,4 @@ export function nearestKey(key: string): string | undefined {
     if (distance <= limit && (best === undefined || distance < best.distance)) best = { key: row.key, distance };
   }
   return best?.key;
-}
-
-/** Levenshtein distance. */
-function editDistance(from: string, to: string): number {
-  let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (let row = 1; row <= from.length; row++) {
-    const current = [row];
-    for (let column = 1; column <= to.length; column++) {
-      const replaced = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1);
-      current.push(Math.min(replaced, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
-    }
-    previous = current;
-  }
-  return previous[to.length] ?? 0;
 }

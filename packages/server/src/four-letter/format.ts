@@ -7,6 +7,7 @@ import { formatEnsembleConfig, formatSessionId, formatZxid, zxidHex } from '@cor
 import { environment } from '../status/environment.ts';
 import type { ConnectionStatus, ServerStatus } from '../status/server-status.ts';
 import { javaAverage, monitorLines } from '../metrics/text-format.ts';
+import { escapeControls } from '../text.ts';
 
 export const versionDirectory = (directory: string): string => join(directory, 'version-2');
 
@@ -137,7 +138,7 @@ export function* dump(facts: ServerStatus): Generator<string> {
   yield `ephemeral nodes dump:\nSessions with Ephemerals (${owners.length}):\n`;
   for (const [session, paths] of owners) {
     yield `${formatSessionId(session)}:\n`;
-    for (const path of paths) yield `\t${path}\n`;
+    for (const path of paths) yield `\t${escapeControls(path)}\n`;
   }
   const connectionBuckets = facts.connectionBuckets();
   const connectionCount = connectionBuckets.reduce((sum, bucket) => sum + bucket.connections.length, 0);
@@ -181,7 +182,7 @@ export function wchs(facts: ServerStatus): string[] {
 
 export function* wchp(facts: ServerStatus): Generator<string> {
   for (const [path, sessions] of facts.watchesByPath()) {
-    yield `${path}\n`;
+    yield `${escapeControls(path)}\n`;
     for (const session of sessions) yield `\t${formatSessionId(session)}\n`;
   }
   yield '\n';
@@ -190,7 +191,7 @@ export function* wchp(facts: ServerStatus): Generator<string> {
 export function* wchc(facts: ServerStatus): Generator<string> {
   for (const [session, paths] of facts.watchesBySession()) {
     yield `${formatSessionId(session)}\n`;
-    for (const path of paths) yield `\t${path}\n`;
+    for (const path of paths) yield `\t${escapeControls(path)}\n`;
   }
   yield '\n';
 }

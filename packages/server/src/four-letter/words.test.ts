@@ -194,3 +194,10 @@ it('long responses are chunked', () => {
   expect(pieces.length).toBeGreaterThan(5);
   expect(Math.max(...pieces.map((piece) => piece.length))).toBeLessThan(17000);
 });
+
+it.each(['wchp', 'wchc', 'dump'] as const)('%s escapes control characters in paths', (word) => {
+  const path = '/w\n/forged\u001b[2J\u2028';
+  const bySession = () => [[1n, [path]]];
+  const lists = { watchesByPath: () => [[path, [1n]]], watchesBySession: bySession, ephemeralsBySession: bySession };
+  expect(ask(word, Object.assign(fakeStatus(), lists))).toContain(String.raw`/w\u000a/forged\u001b[2J\u2028`);
+});

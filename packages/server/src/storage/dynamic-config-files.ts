@@ -6,7 +6,7 @@ import * as path from 'node:path';
 import { formatEnsembleConfig, zxidHex } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import { NodeFiles, errorCode } from './node-files.ts';
-import { splitLines, toUtf8 } from '../text.ts';
+import { propertyValue, splitLines, toUtf8 } from '../text.ts';
 import { nextFileOf } from '../config/members.ts';
 
 /** Keys that move from the static file to the dynamic one. */
@@ -55,7 +55,7 @@ export class DynamicConfig {
       (line) => !movedKeys.test(line) && (ownPort === undefined || !/^\s*clientPort(Address)?\s*[=:]/.test(line)),
     );
     while (kept.at(-1)?.trim() === '') kept.pop();
-    const added = Buffer.from(`dynamicConfigFile=${path.resolve(dynamicFile)}`).toString('latin1');
+    const added = Buffer.from(`dynamicConfigFile=${propertyValue(path.resolve(dynamicFile))}`).toString('latin1');
     const after = [...kept, added, ''].join('\n');
     if (after === before) return;
     if (/^\s*server\./m.test(before)) this.#write(`${this.#staticFile}.bak`, original);

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { propertyValue } from '@corral/server/text';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { isFree, portMax } from './playground.ts';
@@ -89,7 +90,10 @@ function writeConfigs(layout: readonly MemberLayout[], { consoleMode }: Options)
     if (consoleMode !== undefined) admin.push(`console.mode=${consoleMode}`);
     mkdirSync(dir, { recursive: true });
     writeFileSync(join(dir, 'myid'), `${id}\n`);
-    writeFileSync(join(dir, 'zoo.cfg'), [`dataDir=${dir}`, ...timing, ...admin, ...servers, ''].join('\n'));
+    writeFileSync(
+      join(dir, 'zoo.cfg'),
+      [`dataDir=${propertyValue(dir)}`, ...timing, ...admin, ...servers, ''].join('\n'),
+    );
     if (isNew) writeFileSync(join(dir, 'initialize'), '');
     else rmSync(join(dir, 'initialize'), { force: true });
   }

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { hexOf, objectsIn } from '@corral/server/cluster';
 import type { Answer } from '@corral/server/cluster';
+import { escapeControls } from '@corral/server/text';
 import type { Context } from '../../lib/context.ts';
 import { report } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
@@ -25,7 +26,7 @@ export function registerWatchers(program: Command, context: Context): void {
       const rows = answers
         .flatMap(rowsOf)
         .toSorted((a, b) => b.sessions.length - a.sessions.length || (a.path < b.path ? -1 : 1));
-      const text = () => lines(rows.map(({ path, sessions }) => `${path}  ${sessions.join(' ')}`));
+      const text = () => lines(rows.map(({ path, sessions }) => `${escapeControls(path)}  ${sessions.join(' ')}`));
       await report(context, globals.output, { value: rows, rows, text });
       failIfUnanswered(failures, context);
     });

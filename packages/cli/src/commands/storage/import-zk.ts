@@ -2,6 +2,7 @@
 
 import { isUnused, planImport, runImport } from '@corral/server';
 import type { DataDirectories } from '@corral/server';
+import { propertyValue } from '@corral/server/text';
 import { formatZxid } from '@corral/protocol';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -83,7 +84,7 @@ async function importZk(
   if (dryRun) return;
   // A standalone server refuses to start on the data of an ensemble member.
   const next = plan.copies.some(({ to: file }) => file.endsWith('currentEpoch'))
-    ? `dataDir=${to.dataDir} in the zoo.cfg of this member; for a standalone server, delete currentEpoch and acceptedEpoch in the copy`
-    : `corral server --data-dir ${shellQuote(to.dataDir)}, or dataDir=${to.dataDir} in zoo.cfg`;
+    ? `dataDir=${propertyValue(to.dataDir)} in the zoo.cfg of this member; for a standalone server, delete currentEpoch and acceptedEpoch in the copy`
+    : `corral server --data-dir ${shellQuote(to.dataDir)}, or dataDir=${propertyValue(to.dataDir)} in zoo.cfg`;
   context.stderr.write(`next: ${next}\n`);
 }
