@@ -1,6 +1,6 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { DynamicConfig } from './storage/dynamic-config-files.ts';
 import { loadSettings } from './embedded.ts';
@@ -17,3 +17,15 @@ it('keeps the files of a reconfiguration in the data directory', () => {
   new DynamicConfig(configFile!, 1).write('active', ensemble!.config);
   expect(readdirSync(dataDir).sort()).toEqual(['embedded.cfg', 'embedded.cfg.dynamic.0']);
 });
+
+it.each(['Users\\bob\\temp', 'C:\\users', 'end\\', 'a\nskipACL=yes', ' a ', '#é=:'])(
+  'passes %j on unchanged',
+  (text) => {
+    const { config } = loadSettings(
+      { dataDir: text, 'ssl.keyStore.password': text, clientPort: ' 1\n' },
+      () => undefined,
+    );
+    expect(config).toMatchObject({ dataDir: resolve(text), clientPort: 1, skipAcl: false });
+    expect(config['ssl.keyStorePassword']?.reveal()).toBe(text);
+  },
+);

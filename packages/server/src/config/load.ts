@@ -184,7 +184,7 @@ export function readTextFile(path: string): string | undefined {
   }
 }
 
-function namesIn(dir: string): readonly string[] {
+export function namesIn(dir: string): readonly string[] {
   try {
     return readdirSync(dir);
   } catch {

@@ -26,6 +26,8 @@ export interface LoadInput {
   readonly listDir: (path: string) => readonly string[];
   /** By default, that of this process. */
   readonly memory?: AvailableMemory;
+  /** Replaces the content of the configuration file, which then need not exist. */
+  readonly fileEntries?: readonly PropertyEntry[];
 }
 
 export interface Collected {
@@ -60,7 +62,7 @@ export function collect(input: LoadInput): Collected {
   const jvm = jvmVariables({ ...input.env, JVMFLAGS: jvmFlags(input, problems) }, ignored);
   const named = args.configFile === undefined ? undefined : resolve(input.cwd, args.configFile);
   const configFile = named ?? mountedFile(input, problems);
-  const file = configFile === undefined ? undefined : readEntries(input, configFile, problems);
+  const file = configFile === undefined ? undefined : (input.fileEntries ?? readEntries(input, configFile, problems));
   const image = imageVariables(input);
   // A mounted zoo.cfg overrides all image variables except the server id and the admin address.
   const counts = (problem: string): boolean => configFile === undefined || /^ZOO_(MY|SERVER)_ID/.test(problem);

@@ -76,7 +76,7 @@ export class DiskServer extends BaseServer implements TestedServer {
    */
   async #kill(running: RunningServer): Promise<void> {
     this.acceptor.shut();
-    const files = join(this.#parts.dir, 'version-2');
+    const files = join(running.server.config.dataDir, 'version-2');
     const kept = `${files}.killed`;
     cpSync(files, kept, { recursive: true });
     running.server.host.ports?.network.close();
