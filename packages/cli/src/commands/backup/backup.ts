@@ -22,7 +22,8 @@ const environment = `
   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY   the keys of the bucket, with AWS_SESSION_TOKEN if temporary;
                                              without them: AWS_PROFILE, a web identity, or the machine's role
   AWS_REGION, AWS_ENDPOINT_URL               region and endpoint (default: us-east-1, at Amazon)
-  AWS_S3_ADDRESSING_STYLE, AWS_CA_BUNDLE     path or virtual; the certificate authority of a private store`;
+  AWS_S3_ADDRESSING_STYLE, AWS_CA_BUNDLE     path or virtual; the certificate authority of a private store
+  AWS_S3_SSE, AWS_S3_SSE_KMS_KEY_ID          server-side encryption: AES256, aws:kms or aws:kms:dsse; the KMS key`;
 
 export function registerBackup(program: Command, context: Context): void {
   const backup = program

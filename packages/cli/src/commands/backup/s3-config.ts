@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { S3Client } from '@aws-sdk/client-s3';
-import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import type { PutObjectRequest, S3ClientConfig } from '@aws-sdk/client-s3';
 import { loadConfig } from '@smithy/core/config';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { decodeFile } from '../../lib/user-input.ts';
+import { decodePem } from '../../lib/user-input.ts';
 
 type Env = Context['env'];
 
@@ -55,6 +55,23 @@ export async function s3Config(env: Env): Promise<S3ClientConfig> {
   };
 }
 
+/** The server-side encryption that uploads ask for. Without any, the bucket's default applies. */
+export function encryptionOf(env: Env): Pick<PutObjectRequest, 'ServerSideEncryption' | 'SSEKMSKeyId'> {
+  const key = given(env, 'AWS_S3_SSE_KMS_KEY_ID');
+  const asked = given(env, 'AWS_S3_SSE') ?? (key && 'aws:kms');
+  if (asked === undefined) return {};
+  const method = (['AES256', 'aws:kms', 'aws:kms:dsse'] as const).find(
+    (one) => one.toLowerCase() === asked.toLowerCase(),
+  );
+  if (method === undefined) throw new UsageError('AWS_S3_SSE must be AES256, aws:kms or aws:kms:dsse');
+  if (key === undefined) return { ServerSideEncryption: method };
+  if (method === 'AES256')
+    throw new UsageError('AWS_S3_SSE_KMS_KEY_ID needs AWS_S3_SSE=aws:kms or aws:kms:dsse, not AES256');
+  if (!/^[!-~]+$/.test(key))
+    throw new UsageError('AWS_S3_SSE_KMS_KEY_ID contains white space or a character beyond ASCII');
+  return { ServerSideEncryption: method, SSEKMSKeyId: key };
+}
+
 /** Uses a region only for signing: a private store may have one, such as my_region, that the SDK rejects. */
 function signingOnly(signingRegion: string): S3ClientConfig {
   const { config } = new S3Client({ region: 'us-east-1' });
@@ -71,8 +88,8 @@ function endpointOf(env: Env): string | undefined {
   if (given(env, 'AWS_IGNORE_CONFIGURED_ENDPOINT_URLS') === 'true') return undefined;
   const name = given(env, 'AWS_ENDPOINT_URL_S3') === undefined ? 'AWS_ENDPOINT_URL' : 'AWS_ENDPOINT_URL_S3';
   const url = given(env, name);
-  if (url === undefined || (/^https?:\/\/[^/@?#]+\/?$/.test(url) && URL.canParse(url))) return url;
-  throw new UsageError(`${name} must be https://host[:port] or http://host[:port], and nothing more`);
+  if (url === undefined || (/^https?:\/\/[^/@?#]+(\/[\w.~%=/-]*)?$/.test(url) && URL.canParse(url))) return url;
+  throw new UsageError(`${name} must be https://host[:port][/path] or http://host[:port][/path], and nothing more`);
 }
 
 /**
@@ -93,7 +110,7 @@ function keysOf(env: Env): S3ClientConfig['credentials'] {
 async function authorities(file: string | undefined): Promise<string | undefined> {
   if (file === undefined) return undefined;
   if (!existsSync(file)) throw new UsageError(`AWS_CA_BUNDLE: there is no file ${file}`);
-  const pem = decodeFile(file, await readFile(file));
+  const pem = decodePem(file, await readFile(file));
   if (!pem.includes('-----BEGIN CERTIFICATE'))
     throw new UsageError(`AWS_CA_BUNDLE: ${file} holds no certificate in PEM`);
   return pem;

@@ -43,7 +43,7 @@ async function bucket(replies: Reply[], env: Record<string, string> = {}, signal
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { requests, store: s3Store('s3://bucket/p', { ...keys, AWS_ENDPOINT_URL_S3: url, ...env }, signal) };
+  return { url, requests, store: s3Store('s3://bucket/p', { ...keys, AWS_ENDPOINT_URL_S3: url, ...env }, signal) };
 }
 
 it.each(['eu-west-1', 'my_region'])('uploads to %s with a checksum and a session token', async (region) => {
@@ -57,6 +57,31 @@ it.each(['eu-west-1', 'my_region'])('uploads to %s with a checksum and a session
   expect(headers['content-md5']).toBe(createHash('md5').update(data).digest('base64'));
   expect(headers['x-amz-security-token']).toBe('token');
   expect(headers.authorization).toContain(`/${region}/s3/`);
+});
+
+it.each([
+  [{}, undefined, undefined],
+  [{ AWS_S3_SSE: 'aes256\n' }, 'AES256', undefined],
+  [{ AWS_S3_SSE_KMS_KEY_ID: 'alias/k' }, 'aws:kms', 'alias/k'],
+])('with %o asks for the encryption %s, in uploads only', async (env, method, key) => {
+  const { store, requests } = await bucket([ok(), ok()], env);
+  await store.put('k', data);
+  await store.get('k');
+  const name = 'x-amz-server-side-encryption';
+  const sent = requests.flatMap(({ headers }) => [headers[name], headers[`${name}-aws-kms-key-id`]]);
+  expect(sent).toEqual([method, key, undefined, undefined]);
+});
+
+it.each([{ AWS_S3_SSE: 'true' }, { AWS_S3_SSE: 'AES256', AWS_S3_SSE_KMS_KEY_ID: 'k' }])('refuses %o at once', (env) =>
+  expect(bucket([], env as Record<string, string>)).rejects.toThrow('AWS_S3_SSE'),
+);
+
+it.each(['/v1/s3', '/v1/s3/'])('reaches a bucket with a legacy name below the endpoint path %s', async (path) => {
+  const { url, requests } = await bucket([ok(), page('k')]);
+  const store = s3Store('s3://My_bucket/p', { ...keys, AWS_ENDPOINT_URL: url + path });
+  await store.put('k', data);
+  expect(await store.list()).toEqual(['k']);
+  expect(requests.map((one) => one.url!.split('?')[0])).toEqual(['/v1/s3/My_bucket/p/k', '/v1/s3/My_bucket/']);
 });
 
 it.each<[string, Reply]>([

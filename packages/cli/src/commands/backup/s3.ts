@@ -13,7 +13,7 @@ import { onAbort } from '@corral/client';
 import type { Context } from '../../lib/context.ts';
 import { CodedError, UsageError } from '../../lib/exit-codes.ts';
 import { timeLimit } from '../../lib/time.ts';
-import { s3Config } from './s3-config.ts';
+import { encryptionOf, s3Config } from './s3-config.ts';
 import { Damaged, bounded, chainPrefix } from './store.ts';
 import type { Store } from './store.ts';
 
@@ -26,10 +26,13 @@ type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonl
 
 /** Throws UsageError for an invalid URL. Messages never quote the URL, which may hold a secret. */
 export function s3Store(location: string, env: Context['env'], interrupted?: AbortSignal): Store {
-  const [, Bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(location) ?? [];
+  const [, Bucket, path] = /^s3:\/\/(\w[\w.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(location) ?? [];
   if (Bucket === undefined || /\/\.\.?(\/|$)/.test(path))
-    throw new UsageError('expected s3://bucket/prefix, in letters, digits and . _ - =; keys go into the environment');
+    throw new UsageError(
+      'expected s3://bucket/prefix, in letters, digits and . _ - (the prefix also =); keys go into the environment',
+    );
   const prefix = `${path}/`.slice(1);
+  const encryption = encryptionOf(env);
   let opened: Promise<S3Client> | undefined;
   const send = async <T>(key: string, operation: Operation<T>): Promise<T> => {
     const client = await (opened ??= openClient(env));
@@ -53,7 +56,10 @@ export function s3Store(location: string, env: Context['env'], interrupted?: Abo
     put: (key, Body) =>
       send(key, async (client, options) => {
         const ContentMD5 = createHash('md5').update(Body).digest('base64');
-        await client.send(new PutObjectCommand({ Bucket, Key: prefix + key, Body, ContentMD5 }), options);
+        await client.send(
+          new PutObjectCommand({ Bucket, Key: prefix + key, Body, ContentMD5, ...encryption }),
+          options,
+        );
       }),
     remove: (key) =>
       send(key, async (client, options) => {
@@ -146,6 +152,8 @@ const adviceByMessage: readonly (readonly [RegExp, string])[] = [
   [/self.signed|unable to (get|verify)/, 'name the certificate authority in AWS_CA_BUNDLE'],
   [/ExpiredToken|InvalidToken/, 'renew the keys and AWS_SESSION_TOKEN'],
   [/^30\d |AuthorizationHeaderMalformed/, 'check AWS_REGION and AWS_ENDPOINT_URL'],
+  [/^4\d\d .*(KMS|encryption)/i, 'check AWS_S3_SSE, AWS_S3_SSE_KMS_KEY_ID and the permissions for that key'],
+  [/^403 AccessDenied/, 'check the keys, their permissions, and whether the bucket policy requires AWS_S3_SSE'],
   [/^403 /, 'check the keys, their permissions, and the clock of this machine'],
   [/^(?!\d{3} )/, 'check AWS_ENDPOINT_URL'],
 ];
