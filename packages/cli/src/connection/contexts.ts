@@ -3,6 +3,7 @@
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { editDistance } from '@corral/server/text';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { decodeFile, isRecord, located, parseJson } from '../lib/user-input.ts';
@@ -69,12 +70,15 @@ const entryTypes: Readonly<Record<keyof SavedContext, JsonType>> = {
   tls: 'object',
 };
 
+const tlsTypes = { ca: 'string', cert: 'string', key: 'string', properties: 'string' } as const;
+const kerberosTypes = { principal: 'string', keytab: 'string', servicePrincipal: 'string' } as const;
+
 /** Rejects misspelled keys, with which a command could reach the wrong server or connect without TLS. */
 export function checkedContext(name: string, entry: SavedContext, context: Context): SavedContext {
   return located(`${contextsFile(context)}, context "${name}"`, () => {
     checkKeys(entry, entryTypes, isEntryAnnotation);
-    checkKeys(entry.tls ?? {}, { ca: 'string', cert: 'string', key: 'string', properties: 'string' });
-    checkKeys(entry.kerberos ?? {}, { principal: 'string', keytab: 'string', servicePrincipal: 'string' });
+    checkKeys(entry.tls ?? {}, tlsTypes, isComment);
+    checkKeys(entry.kerberos ?? {}, kerberosTypes, isComment);
     if ((entry.server ?? '').trim() === '') throw new UsageError('"server" is missing or empty');
     return entry;
   });
@@ -93,9 +97,25 @@ const connectionWords = /^ca(file)?$|^port|server|host|root|path|user|pass|^auth
 
 const isEntryAnnotation: AnnotationTest = (key, { user, passwordEnv, passwordCommand, [key]: value }) => {
   const lacksUser = user === undefined && (passwordEnv ?? passwordCommand) !== undefined;
-  // Never ignore an unknown key with a boolean or object value: it may be a misspelling of `sasl` or `tls`.
-  return !lacksUser && !connectionWords.test(key) && typeof value !== 'boolean' && !isRecord(value);
+  return !lacksUser && !connectionWords.test(key) && !mayAskForSecurity(key, value);
 };
+
+const isComment: AnnotationTest = (key) => /^[\W_]*(comments?|notes?|description)?$/i.test(key);
+
+const sortedLetters = (word: string): string => word.split('').sort().join('');
+
+/** True for what may be `sasl`, `tls` or `kerberos` under a wrong name. */
+function mayAskForSecurity(key: string, value: unknown): boolean {
+  if (typeof value !== 'boolean' && !isRecord(value)) return false;
+  const name = key.toLowerCase();
+  const resembles = (known: string): boolean =>
+    editDistance(name, known) <= 1 || sortedLetters(name) === sortedLetters(known);
+  return (
+    /crypt|kerb|krb|gssapi/.test(name) ||
+    ['sasl', 'tls', 'kerberos'].some(resembles) ||
+    Object.keys({ ...tlsTypes, ...kerberosTypes }).some((field) => isRecord(value) && Object.hasOwn(value, field))
+  );
+}
 
 /** Validates keys and value types. Avoids the client's checkOptions, so that the client need not be loaded. */
 function checkKeys(value: unknown, types: Readonly<Record<string, JsonType>>, isAnnotation?: AnnotationTest): void {

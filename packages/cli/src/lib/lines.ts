@@ -7,12 +7,13 @@ import { decodeFile } from './user-input.ts';
 
 const name = 'standard input';
 
-/** Throws UsageError at the first line that is not valid text. */
+/** Throws UsageError at the first line that is not valid text, unless it is a comment. */
 export async function* linesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<string> {
   let count = 0;
   for await (const bytes of piecesOf(input)) {
-    if (count > 0 && !isUtf8(bytes)) throw new UsageError(`${name} ${notUtf8} (line ${count + 1})`);
-    const lines = splitLines(count === 0 ? decodeFile(name, bytes) : bytes.toString());
+    const isComment = bytes[0] === 0x23 && !bytes.subarray(0, -2).includes('\r');
+    if (count > 0 && !isComment && !isUtf8(bytes)) throw new UsageError(`${name} ${notUtf8} (line ${count + 1})`);
+    const lines = splitLines(count === 0 && !isComment ? decodeFile(name, bytes) : bytes.toString());
     if (lines.at(-1) === '') lines.pop();
     count += lines.length;
     yield* lines;

@@ -1,6 +1,6 @@
 // Strict readers for files that users write. Ambiguous input is refused.
 
-import { EncodingError, decodeText, splitLines } from '@corral/server/text';
+import { EncodingError, decodeText, isGarbled, splitLines } from '@corral/server/text';
 import type { InvalidText } from '@corral/server/text';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
@@ -26,6 +26,26 @@ export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidTex
     return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {
     throw error instanceof EncodingError ? new UsageError(error.message, { cause: error }) : error;
+  }
+}
+
+/** Parses a file whose comments may have any encoding. `valuesOf` lists the texts that must be valid UTF-8. */
+export async function parseCommented<T>(
+  name: string,
+  bytes: Uint8Array,
+  parse: (text: string) => T | Promise<T>,
+  valuesOf: (parsed: T) => readonly string[],
+): Promise<T> {
+  const text = decodeFile(name, bytes, 'mark');
+  if (!isGarbled(text)) return parse(text);
+  const requireUtf8 = (): void => void decodeFile(name, bytes);
+  try {
+    const parsed = await parse(text);
+    if (valuesOf(parsed).some(isGarbled)) requireUtf8();
+    return parsed;
+  } catch (error) {
+    requireUtf8(); // the likely cause
+    throw error;
   }
 }
 

@@ -6,7 +6,7 @@ import type { Moment } from '@corral/server/moment';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { hex } from './output.ts';
-import { decodeFile } from './user-input.ts';
+import { parseCommented } from './user-input.ts';
 
 /** Longest accepted duration, about 30 years. More is probably a mistake in the unit. */
 const durationMsMax = 1e12;
@@ -74,10 +74,15 @@ export function parseBytes(text: string): number {
   throw new UsageError(`"${text}" is not a size such as 100, 64k or 1M`);
 }
 
-/** All of standard input, or of a file, as text. */
-export async function readText(argument: string, context: Context): Promise<string> {
+/** Applies `parseCommented` to a file, or to standard input for `-`. */
+export async function readCommented<T>(
+  argument: string,
+  context: Context,
+  parse: (text: string) => T | Promise<T>,
+  valuesOf: (parsed: T) => readonly string[],
+): Promise<T> {
   const bytes = argument === '-' ? await readAll(context.stdin) : await context.readFile(argument);
-  return decodeFile(argument === '-' ? 'standard input' : argument, bytes);
+  return parseCommented(argument === '-' ? 'standard input' : argument, bytes, parse, valuesOf);
 }
 
 /** The password in the variable that --password-env names. */

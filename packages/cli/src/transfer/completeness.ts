@@ -1,6 +1,7 @@
 // Detects exports that have lost nodes, by truncation or under a misspelled key. Exports carry completeness markers
 // that survive edits. The markers are comments or x- keys, which every Corral release accepts on import.
 
+import { unicodeEscapes } from '@corral/server/text';
 import { UsageError } from '../lib/exit-codes.ts';
 import { isRecord } from '../lib/user-input.ts';
 
@@ -17,11 +18,22 @@ export function checkEndMarker(yaml: string): void {
     throw new UsageError(`the export is truncated: its last line, "${yamlEnd}", is missing`);
 }
 
-/** Fields of the ndjson header that reveal truncation. A trailer line would be misread as a node. */
-export const lengthMarkers = (rows: readonly { path: string }[]): object => ({
-  'x-node-count': rows.length,
-  'x-last-path': rows.at(-1)?.path,
-});
+/**
+ * The first line of ndjson, with fields that reveal truncation; a trailer line would be misread as a node. The path is
+ * written in JSON escapes, so that a line filter for the last node does not match the header too.
+ */
+export function ndjsonHeader(head: object, rows: readonly { path: string }[]): string {
+  const line = JSON.stringify({ ...head, 'x-node-count': rows.length });
+  const last = rows.at(-1)?.path;
+  return last === undefined ? line : `${line.slice(0, -1)},"x-last-path":"${unicodeEscapes(last)}"}`;
+}
+
+/** True if the text starts with an exported node: a line filter has removed the ndjson header. */
+export function lacksHeader(text: string): boolean {
+  if (!text.startsWith('{"path":')) return false;
+  const [first] = text.split('\n', 1);
+  return !first.includes('"corral":') && ['type', 'data', 'acl', 'ctime'].every((key) => first.includes(`,"${key}":`));
+}
 
 /** The reason to suspect that the export has lost nodes; undefined if there is none. */
 export function whyIncomplete(document: Record<string, unknown>, rows: readonly unknown[]): string | undefined {

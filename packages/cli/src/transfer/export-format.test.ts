@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { documentFormats, documentText, parseDocument } from './export-format.ts';
+import { documentFormats, documentText, parseExport } from './export-format.ts';
 
+const parseDocument = async (text: string) => (await parseExport(text)).nodes;
 const rows = [{ path: '' }, { path: '/a', data: 'one\n# end of export\n' }, { path: '/b', data: 'two' }];
 const nodes = await parseDocument(JSON.stringify({ corral: 1, nodes: rows }));
 const pathsIn = async (text: string) => (await parseDocument(text)).map(({ path }) => path);
@@ -78,3 +79,16 @@ it('names the line of a second YAML document', async () => {
     'second YAML document begins at line 4',
   );
 });
+
+it.each([
+  ['/b', ['', '/a'], 'lacks the last one'],
+  ['count', ['', '/a', '/b'], 'lost its first line'],
+])(
+  'reads ndjson without the lines that contain %s, and reports that it may be incomplete',
+  async (word, paths, why) => {
+    const lines = (await documentText('/app', nodes, 'ndjson')).split('\n');
+    const text = lines.filter((line) => !line.includes(word)).join('\n');
+    expect((await parseExport(text, () => undefined)).nodes.map(({ path }) => path)).toEqual(paths);
+    await expect(parseExport(text)).rejects.toThrow(why);
+  },
+);

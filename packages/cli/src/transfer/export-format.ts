@@ -5,13 +5,16 @@ import type { OptionCheck } from '@corral/client';
 import { pathProblem } from '@corral/protocol';
 import { aclFromJson, aclJson } from '../nodes/acl-text.ts';
 import type { CopiedNode } from '../nodes/subtree.ts';
+import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { dataJson } from '../lib/output.ts';
 import { isRecord, located, parseJson } from '../lib/user-input.ts';
+import { readCommented } from '../lib/values.ts';
 import { checkNodeCount, exportBytesMax, exportTooLong } from '../nodes/capacity.ts';
-import { checkEndMarker, lengthMarkers, whyIncomplete, withEndMarker } from './completeness.ts';
+import { checkEndMarker, lacksHeader, ndjsonHeader, whyIncomplete, withEndMarker } from './completeness.ts';
 
 const formatVersion = 1;
+const bareHeader = JSON.stringify({ corral: formatVersion });
 export const documentFormats = ['json', 'ndjson', 'yaml'] as const;
 export type DocumentFormat = (typeof documentFormats)[number];
 
@@ -70,8 +73,7 @@ export async function documentText(
 }
 
 async function render(head: Head, rows: readonly NodeJson[], format: DocumentFormat): Promise<string> {
-  if (format === 'ndjson')
-    return [{ ...head, ...lengthMarkers(rows) }, ...rows].map((row) => `${JSON.stringify(row)}\n`).join('');
+  if (format === 'ndjson') return [ndjsonHeader(head, rows), ...rows.map((row) => JSON.stringify(row)), ''].join('\n');
   if (format === 'json') return `${JSON.stringify({ ...head, nodes: rows }, null, 2)}\n`;
   const { stringify } = await import('yaml');
   return withEndMarker(stringify(head), stringify({ nodes: rows }));
@@ -90,7 +92,10 @@ export async function parseExport(text: string, onIncomplete: (problem: string) 
     onIncomplete('the export has a header but no "nodes", so it may be truncated');
     return { root: '/', nodes: [] };
   }
-  const document = checkedFormat(await read(text));
+  const isHeadless = lacksHeader(text);
+  if (isHeadless)
+    onIncomplete(`the export has lost its first line, so it may be incomplete; if it is not, put ${bareHeader} there`);
+  const document = checkedFormat(await read(isHeadless ? `${bareHeader}\n${text}` : text));
   const rows = rowsOf(document);
   const nodes = parseNodes(rows);
   const problem = whyIncomplete(document, rows);
@@ -98,7 +103,23 @@ export async function parseExport(text: string, onIncomplete: (problem: string) 
   return { root: typeof document['root'] === 'string' ? document['root'] : '', nodes };
 }
 
-export const parseDocument = async (text: string): Promise<readonly CopiedNode[]> => (await parseExport(text)).nodes;
+/** Reads an export from a file, or from standard input for `-`. */
+export const readExportFile = (
+  file: string,
+  context: Context,
+  onIncomplete?: (problem: string) => void,
+): Promise<Export> =>
+  readCommented(
+    file,
+    context,
+    (text) =>
+      parseExport(text, onIncomplete).catch((error: unknown) => {
+        if (error instanceof UsageError && file !== '-') error.message = `${file}: ${error.message}`;
+        throw error;
+      }),
+    ({ nodes }) =>
+      nodes.flatMap(({ path, data, acl }) => [path, new TextDecoder().decode(data ?? undefined), JSON.stringify(acl)]),
+  );
 
 function refuse(problem: string): never {
   throw new UsageError(problem);

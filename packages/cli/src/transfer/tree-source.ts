@@ -6,12 +6,10 @@ import { accessPath } from '@corral/core';
 import type { Context } from '../lib/context.ts';
 import { below, isWithin, readNodes } from '../nodes/subtree.ts';
 import type { Copied } from '../nodes/subtree.ts';
-import { UsageError } from '../lib/exit-codes.ts';
 import { warn } from '../lib/user-input.ts';
-import { readText } from '../lib/values.ts';
 import { withClient } from '../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../connection/with-client.ts';
-import { parseExport } from './export-format.ts';
+import { readExportFile } from './export-format.ts';
 import { kindOfFile } from './file-kind.ts';
 import { progress } from '../lib/progress.ts';
 
@@ -99,13 +97,8 @@ export async function readExport(
   complete: boolean,
 ): Promise<Copied & { root: string }> {
   if ((await kindOfFile(file)) === 'export') {
-    const text = await readText(file, context);
-    try {
-      return { ...(await parseExport(text, complete ? undefined : (problem) => warn(context, problem))), skipped: [] };
-    } catch (error) {
-      if (error instanceof UsageError && file !== '-') error.message = `${file}: ${error.message}`;
-      throw error;
-    }
+    const onIncomplete = complete ? undefined : (problem: string) => warn(context, problem);
+    return { ...(await readExportFile(file, context, onIncomplete)), skipped: [] };
   }
   const copied = (await import('./snapshot-nodes.ts')).readSnapshotNodes(file);
   if (copied.hasRules === true) context.stderr.write(rulesWarning);

@@ -225,7 +225,7 @@ describe('sources of settings', () => {
 describe('a setting that asks for security', () => {
   it.each([
     ['authProvider.sasl=org.example.Mine', 'Corral runs no Java classes'],
-    ['audit.impl.class=org.example.Mine', 'Corral runs no Java classes'],
+    ['audit.impl.class=org.example.Mine\naudit.enable=true', 'Corral runs no Java classes'],
     [`ssl.ocsp=true${tls}`, 'ssl.crl.location checks for revocation'],
     [`ssl.crl=true${tls}`, 'needs ssl.crl.location'],
     ['secureClientPort=2281', 'needs ssl.keyStore.location'],

@@ -63,6 +63,7 @@ export function reasonToIgnore(
   if (/^admin\.(forceHttps|needClientAuth|serverPort|serverAddress|commandURL)$/.test(key) && !values.adminEnabled)
     return 'the AdminServer is off';
   if (/^metricsProvider\.http(Host|s?Port)$/.test(key) && !hasMetricsPort(values)) return 'the metrics port is off';
+  if (key === 'audit.impl.class' && !values.auditEnabled) return 'the audit log is off';
   if (/^ssl\.(ocsp|crl)$/.test(key) && values['ssl.clientAuth'] === 'none')
     return 'clients are not asked for a certificate';
   const meaning = meaningOf(entry);

@@ -7,7 +7,7 @@ import type { Write } from '../../nodes/write.ts';
 import { report } from '../../lib/output.ts';
 import { checkMultiSize, plainWrite } from '../../nodes/request-size.ts';
 import { warn } from '../../lib/user-input.ts';
-import { parseVersion, readText } from '../../lib/values.ts';
+import { parseVersion, readCommented } from '../../lib/values.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 
@@ -23,7 +23,7 @@ export function registerTxn(program: Command, context: Context): void {
     )
     .action(async (file: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
-      const operations = parse(await readText(file, context));
+      const operations = await readCommented(file, context, parse, (all) => all.flatMap(({ text }) => wordsOf(text)));
       for (const { text } of operations) {
         const words = tokens(text);
         if (words[0] === 'set' && words.length === 2) warn(context, `"${text}" has no data, so it empties the node`);
@@ -83,10 +83,20 @@ function operation(line: string): (multi: Multi) => void {
   return known[verb]();
 }
 
+const wordsMax = (verb: string): number => (verb === 'set' || verb === 'create' ? 4 : 3);
+
+/** The words of an operation, without the comment that may follow them. */
+function wordsOf(line: string): string[] {
+  const words = tokens(line);
+  return words.slice(0, wordsMax(words[0]));
+}
+
 /** Rejects stray quotes and extra words, which zkCli's tokenizer would drop silently along with part of the data. */
 function wordsProblem(line: string, verb: string): string | undefined {
-  const wordsMax = verb === 'set' || verb === 'create' ? 4 : 3;
-  const unread = line.replace(new RegExp(String.raw`^(?:(?:[^"'\s]\S*|"[^"]*"|'[^']*')(?:\s+|$)){0,${wordsMax}}`), '');
+  const unread = line.replace(
+    new RegExp(String.raw`^(?:(?:[^"'\s]\S*|"[^"]*"|'[^']*')(?:\s+|$)){0,${wordsMax(verb)}}`),
+    '',
+  );
   if (unread === '' || unread.startsWith('#')) return undefined;
   return `unexpected ${unread}; put data with spaces in one pair of quotes`;
 }

@@ -115,18 +115,17 @@ function greet(
 }
 
 async function seed({ connectString, caFile }: Playground, file: string, context: Context): Promise<void> {
-  const [{ connect }, { writable }, { parseDocument }, { planCopy }, { writePlan }, { readText }] = await Promise.all([
+  const [{ connect }, { writable }, { readExportFile }, { planCopy }, { writePlan }] = await Promise.all([
     import('@corral/client'),
     import('../../nodes/masked-acl.ts'),
     import('../../transfer/export-format.ts'),
     import('../../transfer/copy.ts'),
     import('../../transfer/write-plan.ts'),
-    import('../../lib/values.ts'),
   ]);
-  const nodes = writable(await parseDocument(await readText(file, context)), '/', { acl: true });
+  const nodes = writable((await readExportFile(file, context)).nodes, '/', { acl: true });
   const client = await connect(
     connectString,
-    caFile === undefined ? {} : { tls: { ca: await readText(caFile, context) } },
+    caFile === undefined ? {} : { tls: { ca: Buffer.from(await context.readFile(caFile)).toString() } },
   );
   try {
     // Create only missing nodes, so that changes made in an earlier --persist run are kept.

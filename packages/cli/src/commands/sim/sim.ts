@@ -24,7 +24,7 @@ import { diagramPage } from '../../diagram/page.ts';
 import { scenarioDiagram, stepsMax } from '../../diagram/scenario.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { playLab } from './lab.ts';
-import { decodeFile } from '../../lib/user-input.ts';
+import { parseCommented } from '../../lib/user-input.ts';
 import { examples } from '../../lib/verb.ts';
 import { writeAtomically } from '../../lib/atomic-file.ts';
 
@@ -94,11 +94,14 @@ export function registerSim(program: Command, context: Context): void {
   command.addHelpText('after', '\nPrints one line about the run; exit code 1 when an invariant was violated.');
 }
 
+const readScenario = async (file: string, context: Context): Promise<string> =>
+  parseCommented(file, await context.readFile(file), String, (text) => text.split(/(?:^|\s)#.*/));
+
 /** Prints the transcript. Throws if an expectation of the scenario fails. */
 async function playScenario(file: string, { html, defect }: SimOptions, context: Context): Promise<void> {
   const linked = linkedScenario(file);
   const name = linked === undefined ? file : 'the link';
-  const { text, defects, violation } = extractDefects(linked ?? decodeFile(file, await context.readFile(file)));
+  const { text, defects, violation } = extractDefects(linked ?? (await readScenario(file, context)));
   const sim = await simulatorWith([...defect, ...defects]);
   const recording = html === undefined ? undefined : sim.recordScenario(text, stepsMax);
   const { transcript, trace, failure } = recording ?? sim.runScenario(text);
