@@ -16,3 +16,10 @@ it('the corpus breaks no rule, and reaches most coverage points', () => {
   }
   expect(met.size, `not met: ${marks.filter((mark) => !met.has(mark)).join('; ')}`).toBeGreaterThan(0.8 * marks.length);
 });
+
+it.each([
+  ['the disk budget delays an append under a short syncLimit', 47045371],
+  ['a triggered write is pending when the clients become idle', 47059124],
+])('no rule breaks when %s', (_, seed) => {
+  expect(runSeed(seed).verdict, reproduction(seed)).toBe('pass');
+});

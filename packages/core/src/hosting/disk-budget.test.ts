@@ -104,6 +104,7 @@ class Rig {
         },
       },
       jitter: 0,
+      syncLimitMs: 10_000,
       survey: (done) => this.#pending.push(() => done(undefined, this.#usage())),
       policy: () => this.policy,
       treeBytes: () => this.treeBytes,

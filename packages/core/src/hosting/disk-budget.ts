@@ -19,6 +19,7 @@ export interface BudgetParts {
   readonly time: Pick<Time, 'moment' | 'at'>;
   /** From 0 to 1, different on each server, so that they do not all write snapshots at the same moment. */
   readonly jitter: number;
+  readonly syncLimitMs: number;
   /** Measures the files. Never calls back synchronously. */
   readonly survey: Task<DiskUsage>;
   /** Undefined while purging is disabled. */
@@ -95,7 +96,9 @@ export class DiskBudget implements DiskMeter {
     if (this.isIdle) return undefined;
     this.#lead += bytes;
     if (bytes > this.#spare) return this.#delay(delayMsMax.nearlyFull);
-    return this.#lead > this.#leadMax ? this.#delay(delayMsMax.usual) : undefined;
+    if (this.#lead <= this.#leadMax) return undefined;
+    // Well below syncLimit, or the delay itself would count as a stalled disk.
+    return this.#delay(Math.min(delayMsMax.usual, this.#parts.syncLimitMs / 4));
   }
 
   appended(bytes: number): void {

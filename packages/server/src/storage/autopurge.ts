@@ -63,6 +63,7 @@ export class Autopurge {
         },
       },
       jitter: Math.random(),
+      syncLimitMs: settings.config.syncLimitTicks * settings.config.tickTimeMs,
       survey: task(async () => {
         this.#measuredAt = performance.now();
         return (this.#usage = await measureDisk(disk.dirs));

@@ -66,6 +66,7 @@ export function budgetOf(
     time,
     requestSnapshot,
     jitter: 0,
+    syncLimitMs: knobs.syncLimitMs,
     policy: () => ({ keep, keepMin: keep, retainMs: Infinity, bytesMax, paceBytes: bytesMax, logBytesMin: 256 }),
     survey: (done) => disk.storage.pause(() => done(undefined, usageOf(files))),
     treeBytes: () => 0,

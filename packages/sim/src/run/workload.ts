@@ -52,6 +52,7 @@ export class Workload {
   readonly #writer: SimClient | undefined;
   #isResting = false;
   #written = 0;
+  #echoesPending = 0;
   /** Number of leaders established so far. */
   #leaders = 0;
 
@@ -75,7 +76,7 @@ export class Workload {
   }
 
   get isIdle(): boolean {
-    return this.everyClient.every(({ isIdle }) => isIdle) && this.modelWorkload.areIdle;
+    return this.#echoesPending === 0 && this.everyClient.every(({ isIdle }) => isIdle) && this.modelWorkload.areIdle;
   }
 
   addClient(id: number, servers = [...this.#cluster.nodes.keys()]): SimClient {
@@ -166,7 +167,9 @@ export class Workload {
     const others = this.clients.filter((each) => each !== client && each.isIdle && each.isConnected);
     const other = others.find(({ server }) => ghost.server(server).applied < zxid) ?? others.at(0);
     if (other === undefined && this.clients.length < 3) this.addClient(this.clients.length + 1);
+    this.#echoesPending++;
     this.#cluster.queue.after(this.#random.between(1, 5), () => {
+      this.#echoesPending--;
       // A write needs no sync to find a node whose creation was acknowledged.
       if (op.kind === 'create' && paths.some((path) => path === op.path) && this.#random.chance(50))
         other?.submit({ kind: 'set', path: op.path, value: `echo ${++this.#written}` });
