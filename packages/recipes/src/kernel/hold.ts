@@ -44,7 +44,7 @@ export class Hold implements AsyncDisposable {
   readonly #zk: Client;
   readonly #paths: readonly string[];
   readonly #over = new LazyAbortController();
-  readonly #watching = new AbortController();
+  readonly #watching = new LazyAbortController();
   readonly #onSuspend: 'lose' | 'keep';
   readonly #stops: (() => void)[] = [];
   readonly #onChange: (() => void) | undefined;
@@ -85,7 +85,7 @@ export class Hold implements AsyncDisposable {
    */
   async confirm(signal?: AbortSignal): Promise<boolean> {
     signal?.throwIfAborted();
-    const forget = onAbort(signal, () => this.#watching.abort(watchesCanceled));
+    const forget = onAbort(signal, () => this.#watching.abort(() => watchesCanceled));
     try {
       const stats = await Promise.all(this.#paths.map((path) => this.#refresh(path)));
       signal?.throwIfAborted();
@@ -108,6 +108,16 @@ export class Hold implements AsyncDisposable {
     const isHeld = this.#begin();
     if (isHeld) for (const path of this.#paths) this.#checkAndWatch(path);
     return isHeld;
+  }
+
+  /**
+   * Like `confirmSeen`, but sets the watch in the next turn. Others are waiting, so the holder's own requests go first,
+   * and a release within this turn needs no watch.
+   * @internal
+   */
+  confirmContended(): boolean {
+    this.#zk.clock.soon(() => this.#touched(this.path));
+    return this.#begin();
   }
 
   #begin(): boolean {
@@ -232,7 +242,7 @@ export class Hold implements AsyncDisposable {
     return stat !== null && stat.ephemeralOwner === this.session;
   }
 
-  /** Handles a watch event on one of our nodes: checks that it still exists, and watches it again. */
+  /** Checks that one of our nodes still exists, and watches it, unless the hold has ended. */
   #touched(path: string): void {
     if (this.#state === 'held' || this.#state === 'unconfirmed') this.#checkAndWatch(path);
   }
@@ -276,6 +286,6 @@ export class Hold implements AsyncDisposable {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     for (const stop of this.#stops.splice(0)) stop();
-    this.#watching.abort(watchesCanceled);
+    this.#watching.abort(() => watchesCanceled);
   }
 }

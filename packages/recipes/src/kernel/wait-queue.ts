@@ -135,7 +135,7 @@ async function waitForTurn<H extends Hold>(
     }
     where = await findPosition(zk, spec, own, null, waiter.signal);
   }
-  const isHeld = where !== null && (hold.state === 'held' || hold.confirmSeen());
+  const isHeld = where !== null && (hold.state === 'held' || hold.confirmContended());
   if (isHeld && handsOver) hold.handOverOnRelease();
   return isHeld;
 }

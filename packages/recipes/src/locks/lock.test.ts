@@ -123,6 +123,18 @@ describe('a lock', () => {
     expect(asked).toEqual(['create2', 'getChildren2', 'exists', 'delete']);
   });
 
+  it('sets no watch for a waiter that releases at once', async () => {
+    const { zk, other, server } = stage;
+    const held = await lock(other, '/l').acquire();
+    const done = lock(zk, '/l').run(() => undefined);
+    await server.clock.settle();
+    const before = zk.stats().requests;
+    await held.release();
+    await done;
+    await server.clock.settle();
+    expect(zk.stats().requests).toBe(before + 2);
+  });
+
   it('keeps the first abort reason, even if its signal is read later', async () => {
     const { zk, other, server } = stage;
     const held = await lock(zk, '/l').acquire();
