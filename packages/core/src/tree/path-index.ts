@@ -114,8 +114,8 @@ export class PathIndex implements Compactable {
   #resize(shard: number, factor: number): void {
     const slots = this.#shards[shard];
     const address = this.#addresses[shard];
-    const resized = (this.#shards[shard] = this.#allocate(shard, factor * slots.length));
-    for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) put(resized, slots[at], slots[at + 1]);
+    this.#shards[shard] = this.#allocate(shard, factor * slots.length);
+    putAll(this.#shards[shard], slots);
     this.#slab.free(address, slots.byteLength);
   }
 
@@ -141,6 +141,11 @@ export class PathIndex implements Compactable {
       yield byteLength;
     }
   }
+}
+
+/** A function of its own: V8 optimizes the loop while it runs, and would deoptimize at any code after it, each time. */
+function putAll(to: Int32Array, from: Int32Array): void {
+  for (let at = 0; at < from.length; at += 2) if (from[at + 1] !== 0) put(to, from[at], from[at + 1]);
 }
 
 function put(slots: Int32Array, hash: number, value: number): boolean {

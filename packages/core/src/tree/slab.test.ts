@@ -88,7 +88,7 @@ describe('memory', () => {
   });
 
   test('of a chunk is released with its last block', () => {
-    const slab = new Slab(3);
+    const slab = new Slab(5);
     for (const length of [1 << 20, 2 << 20, 3 << 19]) {
       const blocks = Array.from({ length: (60 << 20) / length }, () => slab.allocate(length));
       expect(Math.min(...blocks)).toBeGreaterThan(0);

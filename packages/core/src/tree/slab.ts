@@ -19,9 +19,12 @@ const chunkUnits = 1 << chunkUnitShift;
  */
 export const chunkBytes: number = chunkUnits << unitShift;
 const unitMask = chunkUnits - 1;
-/** Until a slab holds `smallBytesMax`, each chunk only doubles it, so that a small tree is cheap to create. */
+/**
+ * Until a slab holds `smallBytesMax`, each chunk only doubles it, so that a small tree is cheap: V8 counts a full chunk
+ * as used, and starts a full garbage collection for every two.
+ */
 const firstBytes = 1 << 12;
-const smallBytesMax = 1 << 20;
+const smallBytesMax = 4 << 20;
 /** Positive addresses reach 16 GiB. Beyond that, small values get separate arrays too. */
 const addressableChunks = 2 ** 31 / chunkUnits - 1;
 /** Above this size, a native copy is faster than a loop over words. */

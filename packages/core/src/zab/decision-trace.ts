@@ -8,12 +8,12 @@ import type { Probe } from '../contract/probe.ts';
 export type Step = 'proposed' | 'accepted' | 'decided';
 
 interface Event {
-  readonly step: Step;
-  readonly sid: number;
-  readonly from: Zxid;
-  readonly to: Zxid;
-  readonly wall: number;
-  readonly now: number;
+  step: Step;
+  sid: number;
+  from: Zxid;
+  to: Zxid;
+  wall: number;
+  now: number;
 }
 
 /** The timeline of one transaction. Times are wall-clock ms; `afterMs` counts from the proposal. */
@@ -46,9 +46,15 @@ export class DecisionTrace {
     if (to <= after) return;
     // Clamp the range to the epoch of `to`, because the zxids between two epochs do not exist.
     const from = Math.max(after, zxidOf(epochOf(to), 0)) as Zxid;
-    const event: Event = { step, sid, from, to, wall, now };
-    if (this.#events.length < eventsKept) this.#events.push(event);
-    else this.#events[this.#next] = event;
+    // Reuse the oldest event: a new one would live long enough to be copied by the garbage collector.
+    if (this.#events.length < eventsKept) this.#events.push({ step, sid, from, to, wall, now });
+    const event = this.#events[this.#next];
+    event.step = step;
+    event.sid = sid;
+    event.from = from;
+    event.to = to;
+    event.wall = wall;
+    event.now = now;
     this.#next = (this.#next + 1) % eventsKept;
     if (step === 'proposed') this.#remember(to, now);
     else if (this.#probe[step] !== undefined) this.#measure(step, sid, to, now);
@@ -72,7 +78,7 @@ export class DecisionTrace {
     for (let back = 1; back <= this.#events.length; back++) {
       const event = this.#events[(this.#next - back + eventsKept) % eventsKept];
       if (event.from >= zxid || zxid > event.to) continue;
-      steps.unshift(event);
+      steps.unshift({ ...event });
       if (event.step === 'proposed') break;
     }
     return steps;

@@ -116,6 +116,8 @@ export class History {
   indexAfter(zxid: Zxid): number {
     let low = 0;
     let high = this.length;
+    // Zxids increase by at least one, so a recent one is near the end.
+    if (high > 0) low = Math.min(high, Math.max(0, high - (this.#entries[this.#first + high - 1]!.zxid - zxid))) | 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#entries[this.#first + middle]!.zxid <= zxid) low = middle + 1;

@@ -1,5 +1,5 @@
 // Indexes the logs in the background, so that the first search after an accident is quick. A busy server spends a
-// hundredth of its time on it; a search builds what is still missing.
+// hundredth of its time on it, and only on finished logs; a search builds what is still missing.
 
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -68,7 +68,7 @@ class Indexing {
       return (!this.#isBusy || performance.now() < deadline) && cachesOf(this.#host).reader === reader;
     };
     for (const file of files.reverse()) {
-      if (file.zxid > upTo || this.#indexed.get(file.path)! >= upTo) continue;
+      if (file.zxid > upTo || this.#indexed.get(file.path)! >= upTo || (this.#isBusy && !file.isFinished)) continue;
       const blocks = await reader.fileReader.index(file, upTo, mayContinue);
       if (!(await mayContinue())) return;
       this.#indexed.set(file.path, file.isFinished && (blocks.at(-1)?.last ?? 0) < upTo ? Infinity : upTo);
