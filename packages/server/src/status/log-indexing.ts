@@ -1,5 +1,5 @@
 // Indexes the logs in the background, so that the first search after an accident is quick. A busy server spends a
-// hundredth of its time on it, and only on finished logs; a search builds what is still missing.
+// hundredth of its time on finished logs, and a saturated one none; a search builds what is still missing.
 
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -12,8 +12,10 @@ import { readdir, rm } from '../storage/snapshot-disk.ts';
 import { cachesOf, lastLoggedOf } from './committed-log.ts';
 
 const intervalMs = { usual: 2000, afterError: 60_000 };
-/** A server is busy if its event loop utilization reaches this while the indexing rests. */
-const busyFrom = 0.1;
+/** Event loop utilization while the indexing pauses. */
+const loadFrom = { busy: 0.1, saturated: 0.4 };
+/** The load decays, because indexing in a short lull would slow down the next burst. */
+const loadHalfLifeMs = 3000;
 const busyShare = 0.01;
 const workMs = { busy: 5, idle: 200 };
 const restMs = { step: 100, max: 2000 };
@@ -30,7 +32,7 @@ class Indexing {
   readonly #signal: AbortSignal;
   /** The zxid up to which each existing log is indexed; Infinity for all of a finished one. */
   #indexed = new Map<string, number>();
-  #isBusy = true;
+  #load = 0;
   #workingSince = 0;
 
   constructor(host: EngineHost, signal: AbortSignal) {
@@ -52,6 +54,10 @@ class Indexing {
     }
   }
 
+  get #isBusy(): boolean {
+    return this.#load >= loadFrom.busy;
+  }
+
   async #round(): Promise<void> {
     const [{ reader }, upTo] = [cachesOf(this.#host), lastLoggedOf(this.#host)];
     const files = [...(await reader.files('kept')), ...(await reader.files('live'))];
@@ -61,6 +67,7 @@ class Indexing {
     for (const dir of Object.values(reader.dirs))
       for (const name of (await readdir(dir).catch(unlessMissing)) ?? [])
         if (isIndexName(name) && !needed.has(join(dir, name))) await rm(join(dir, name), { force: true });
+    if (this.#load >= loadFrom.saturated) return;
     // A round is short, because it holds a file open, and the space of a purged log is free only once it is closed.
     const deadline = performance.now() + intervalMs.usual;
     const mayContinue = async (): Promise<boolean> => {
@@ -87,7 +94,8 @@ class Indexing {
   async #rest(ms: number): Promise<void> {
     const before = performance.eventLoopUtilization();
     await sleep(ms, undefined, { signal: this.#signal, ref: false });
-    this.#isBusy = performance.eventLoopUtilization(before).utilization >= busyFrom;
+    const { utilization } = performance.eventLoopUtilization(before);
+    this.#load = Math.max(utilization, this.#load / 2 ** (ms / loadHalfLifeMs));
     this.#workingSince = performance.now();
   }
 }

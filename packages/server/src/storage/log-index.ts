@@ -103,7 +103,9 @@ export class LogIndex {
     const length = bytes.length > fieldAt.body ? recordEnd(viewOf(bytes), 0) : 0;
     if (length > bytes.length && length <= Math.min(recordBytesMax, log.stats.size - offset))
       bytes = await log.read(offset, length);
-    if (this.#addRecords(bytes, upTo) === 'later' || this.#offset > offset) return;
+    // A Buffer would make the checksum code of the write path polymorphic.
+    const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (this.#addRecords(plain, upTo) === 'later' || this.#offset > offset) return;
     // Unless the next record is known to be durable, these bytes may be a write in flight.
     if (!log.isFinished && (upTo < log.zxid || isEpochStart(upTo))) return;
     const rest = bytes.subarray(markBytes);
