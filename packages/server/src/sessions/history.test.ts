@@ -3,7 +3,7 @@
 import { formatSessionId } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, it, vi } from 'vitest';
-import { endedMax } from './session-ring.ts';
+import { batchSize, endedMax } from './session-ring.ts';
 import { Outages } from './outages.ts';
 import { scannedAtOnce } from './reports.ts';
 import type { SessionReports } from './reports.ts';
@@ -43,6 +43,19 @@ it('remembers the last 10,000 sessions that ended, and no more', () => {
     sessions: [{ id: formatSessionId(ids[endedMax]) }],
   });
   expect(listed(reports, { state: 'live', limit: 1 })).toMatchObject({ total: 0, sessions: [], next: null });
+});
+
+it('shows the same record before and after it is packed', () => {
+  const { replica, history, reports, ids, close } = withSessions(batchSize);
+  const client = replica.connect();
+  client.authenticate('digest', 'Alice:secret');
+  client.create('/e', { flags: 1 });
+  client.drop();
+  history.closed(client.session, 'expired', 1 as Zxid, replica.wall);
+  const [record, view] = [history.find(client.session), reports.view(client.session)];
+  ids.forEach(close);
+  expect(history.find(client.session)).not.toBe(record);
+  expect(reports.view(client.session)).toEqual(view);
 });
 
 it.each([undefined, '0X'])('pages show each lasting session once while others end (filter: %s)', (filter) => {

@@ -170,8 +170,8 @@ export class SessionHistory implements SessionProbe {
     const leader = zab === undefined ? 0 : isOfThisLeader ? (zab.leaderSid ?? null) : null;
     // Match this server's expiry proposal by its time: one proposed in an earlier epoch may never have committed.
     const isOwn = how === 'expired' && record.expiry !== undefined && Math.abs(record.expiry.at - wall) < 100;
-    const own = isOwn ? { ...record.expiry, decidedBy: this.parts.server } : {};
-    this.#end(record, how, { at: wall, zxid: formatZxid(zxid), decidedBy: leader, ...own });
+    const facts = { at: wall, zxid: formatZxid(zxid), decidedBy: leader };
+    this.#end(record, how, isOwn ? { ...facts, ...record.expiry, decidedBy: this.parts.server } : facts);
   }
 
   closedLocal(id: SessionId, how: 'closed' | 'expired' | 'operator'): void {
@@ -209,7 +209,8 @@ export class SessionHistory implements SessionProbe {
 
   #end(record: SessionRecord, how: SessionEnd['how'], facts: Partial<SessionEnd> = {}): void {
     const { now, wall } = this.parts.moment();
-    record.end = { how, at: wall, zxid: null, decidedBy: null, silenceMs: null, lastServer: null, ...facts };
+    const { at = wall, zxid = null, decidedBy = null, silenceMs = null, lastServer = null } = facts;
+    record.end = { how, at, zxid, decidedBy, silenceMs, lastServer };
     record.expiry = undefined;
     const { tree } = this.parts.engine().inspect();
     record.ephemerals = tree.ephemeralsOf(record.id).size;

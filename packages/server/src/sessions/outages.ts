@@ -57,6 +57,7 @@ export class Outages {
     this.#detectStall(now);
     const length = (outage: OutageRecord): number => Math.min(outage.to, now) - outage.from;
     const found = this.#kept.filter(({ to }) => to >= from);
+    if (found.length <= 1) return found;
     if (found.length > shownMax) found.sort((a, b) => length(b) - length(a)).length = shownMax;
     return found.toSorted((a, b) => a.from - b.from);
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SessionRing, endedMax } from './session-ring.ts';
+import { SessionRing, batchSize, endedMax } from './session-ring.ts';
 
 const newRing = () =>
   new SessionRing<{ id: bigint; text: string }>({
@@ -29,6 +29,7 @@ it('finds and lists the newest records through several laps, whatever their form
 it('releases the object once it can be packed', () => {
   const [ring, record] = [newRing(), { id: 1n, text: 'open' }];
   const serial = ring.push(1n, record);
+  for (let n = 0; n < batchSize; n++) ring.push(2n, { id: 2n, text: 'other' });
   expect(ring.find(1n)).toBe(record);
   ring.update(serial, Object.assign(record, { text: 'closed' }));
   expect(ring.find(1n)).toEqual(record);

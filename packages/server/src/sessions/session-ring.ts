@@ -3,6 +3,8 @@
 
 export const endedMax = 10_000;
 const bucketCount = 1 << 14;
+/** Records are packed in batches: one at a time, between system calls, the code runs with a cold CPU cache. */
+export const batchSize = 50;
 
 const key = new BigInt64Array(1);
 const keyHalves = new Int32Array(key.buffer);
@@ -33,6 +35,8 @@ export class SessionRing<T extends object> {
   readonly #newest = new Float64Array(bucketCount);
   readonly #older = new Float64Array(endedMax);
   #last = 0;
+  /** The last serial number of the newest batch. */
+  #packed = 0;
 
   constructor(packing: Packing<T>) {
     this.#packing = packing;
@@ -41,6 +45,7 @@ export class SessionRing<T extends object> {
 
   /** Adds a record, in place of the oldest one if the ring is full. Returns its serial number. */
   push(id: bigint, record: T): number {
+    if (this.#last - this.#packed === batchSize) this.#packBatch();
     const [slot, bucket] = [++this.#last % endedMax, bucketOf(id)];
     if (!this.#isUsed(slot)) this.size++;
     this.#ids[slot] = id;
@@ -50,9 +55,17 @@ export class SessionRing<T extends object> {
     return this.#last;
   }
 
+  #packBatch(): void {
+    while (this.#packed < this.#last) {
+      const record = this.#inHeap[++this.#packed % endedMax];
+      if (typeof record === 'object') this.update(this.#packed, record);
+    }
+  }
+
   /** Stores a change to the record that `find` has just returned. */
   update(serial: number, record: T): void {
-    const [slot, { slotBytes }, text] = [serial % endedMax, this.#packing, this.#packing.pack(record)];
+    const [slot, { slotBytes }] = [serial % endedMax, this.#packing];
+    const text = serial > this.#packed ? undefined : this.#packing.pack(record);
     const fits = text !== undefined && Buffer.byteLength(text) <= slotBytes;
     this.#lengths[slot] = fits ? this.#bytes.write(text, slot * slotBytes) : 0;
     this.#inHeap[slot] = fits ? undefined : (text ?? record);
