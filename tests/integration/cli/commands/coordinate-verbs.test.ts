@@ -167,6 +167,7 @@ describe('corral queue and counter', () => {
     expect((await corral(['queue', 'dead', '/dead'])).out).toMatch(/5 attempts {2}item {2}\(.*exited with code 3\)/);
     expect((await corral(['queue', 'revive', '/dead'])).code).toBe(2);
     expect((await corral(['queue', 'revive', '/dead', '--all'])).code).toBe(0);
+    expect((await corral(['queue', 'revive', '/dead', '--all'])).err).toBe('/dead has no dead letters\n');
     expect((await corral(['queue', 'take', '/dead', '-o', 'ndjson'])).out).toBe('{"value":"item","attempts":1}\n');
     expect((await corral(['ls', '/dead'])).out).not.toMatch(/^items$/m);
   });

@@ -100,7 +100,8 @@ function registerDeadLetters(queue: Command, context: Context): void {
       if (all === (name !== undefined)) throw new UsageError('give either the name of a dead letter or --all');
       await withLargeItems(globalsOf(command), context, { path }, async (task) => {
         const items = await open(task, path);
-        await (name === undefined ? items.reviveAll() : items.revive(name));
+        if (name !== undefined) return items.revive(name);
+        if ((await items.reviveAll()) === 0) context.stderr.write(line(`${path} has no dead letters`));
       });
     });
 }
