@@ -51,6 +51,7 @@ export class Hold implements AsyncDisposable {
   #cancelTimer: (() => void) | null = null;
   #state: HoldState = 'unconfirmed';
   #remove = removeOwn;
+  #checksPending = 0;
 
   /**
    * Tracks the ephemeral nodes `own`, which count as held after `confirm` or `confirmSeen`. `onChange` is called when
@@ -118,6 +119,22 @@ export class Hold implements AsyncDisposable {
   confirmContended(): boolean {
     this.#zk.clock.soon(() => this.#touched(this.path));
     return this.#begin();
+  }
+
+  /**
+   * Watches the node while it still waits.
+   * @internal
+   */
+  watchEarly(): void {
+    this.#checkAndWatch(this.path);
+  }
+
+  /**
+   * After `watchEarly`, marks the lock as held without a round trip. False if the node is in doubt.
+   * @internal
+   */
+  confirmWatched(): boolean {
+    return this.#checksPending === 0 && this.#begin();
   }
 
   #begin(): boolean {
@@ -248,8 +265,10 @@ export class Hold implements AsyncDisposable {
   }
 
   #checkAndWatch(path: string): void {
+    this.#checksPending++;
     this.#refresh(path).then(
       (stat) => {
+        this.#checksPending--;
         if (!this.#isOurs(stat)) this.lose('deleted');
         // The node's data has changed, possibly before the first watch was set.
         else if (path === this.path && stat?.version !== 0) this.#onChange?.();

@@ -17,6 +17,7 @@ import type { AclOption } from './parents.ts';
 import { join } from './paths.ts';
 import { inOrder, lastBefore, sequenceMax, sequenceOf } from './sequence.ts';
 import type { Ranked } from './sequence.ts';
+import { anchorAt, hasAnchor, sharedListing } from './shared-listing.ts';
 import { withoutTimeout } from './timeouts.ts';
 import { Waiter, abortable } from './waiter.ts';
 
@@ -28,7 +29,10 @@ export interface WaitQueueSpec<H extends Hold = Hold> extends LineOptions {
   readonly names: ContenderNames;
   /** Bases of the earlier contenders to wait for. Defaults to all. */
   readonly blockedBy?: readonly string[];
-  /** True to use handover.ts. Not for elections: Curator's LeaderLatch stops watching a node that is written to. */
+  /**
+   * True to use handover.ts and shared-listing.ts. Not with `blockedBy`, nor for elections: Curator's LeaderLatch stops
+   * watching a node that is written to.
+   */
   readonly handsOver?: boolean;
   /** Wraps our node in the object that the caller gets on acquiring, such as a HeldLock. */
   readonly hold: (zk: Client, own: OwnNode) => H;
@@ -44,9 +48,11 @@ interface Position {
 interface Entry<H extends Hold> {
   readonly own: OwnNode;
   readonly hold: H;
-  /** Our position right after the create; null if the session has expired. */
+  /** Our position in the first listing; null if the session has expired. */
   readonly position: Promise<Position | null>;
 }
+
+const keyOf = ({ dir, names }: WaitQueueSpec): string => join(dir, names.own);
 
 /** Joins the queue and waits to acquire. Joining is limited by `callTimeout`; waiting survives an outage. */
 export async function acquireInOrder<H extends Hold>(
@@ -56,7 +62,7 @@ export async function acquireInOrder<H extends Hold>(
 ): Promise<H> {
   const zk = withoutTimeout(client);
   for (let entering = client; ; entering = zk) {
-    const place = await enter(entering, spec, signal);
+    const place = await enter(entering, spec, signal, spec.handsOver === true && hasAnchor(zk, keyOf(spec)));
     try {
       const isOurTurn = await waitForTurn(zk, spec, place, signal);
       signal?.throwIfAborted();
@@ -95,18 +101,24 @@ export async function tryAcquireInOrder<H extends Hold>(
 }
 
 /** Creates our node at the end of the queue. */
-async function enter<H extends Hold>(zk: Client, spec: WaitQueueSpec<H>, signal?: AbortSignal): Promise<Entry<H>> {
+async function enter<H extends Hold>(
+  zk: Client,
+  spec: WaitQueueSpec<H>,
+  signal?: AbortSignal,
+  sharesListing = false,
+): Promise<Entry<H>> {
   const { dir, names, acl, hold } = spec;
   const data = JSON.stringify(identityOf(zk, spec));
   const creating = createOwn(zk, { dir, base: names.own, data, mode: 'ephemeralSequential', acl }, signal);
   // Pipeline getChildren behind the create, so that an uncontended lock takes one round trip.
-  const listing = namesIn(withoutTimeout(zk), dir, signal);
-  listing.catch(() => undefined); // a getChildren error is handled later, unless the create fails
+  let listing = sharesListing ? null : namesIn(withoutTimeout(zk), dir, signal);
+  listing?.catch(() => undefined); // a getChildren error is handled later, unless the create fails
   const own = await creating;
   if (sequenceOf(own.name, names.own) === sequenceMax) {
     abandon(zk, own);
     throw new Error(`${dir}: its sequence numbers are used up; delete it while it has no contenders to reset them`);
   }
+  listing ??= abortable(sharedListing(withoutTimeout(zk), keyOf(spec), own, names.bases), signal);
   const position = findPosition(withoutTimeout(zk), spec, own, listing, signal);
   return { own, hold: hold(zk, own), position };
 }
@@ -124,15 +136,13 @@ async function waitForTurn<H extends Hold>(
   if (where?.blocker === undefined) return where !== null && hold.confirmSeen();
   const handsOver = spec.handsOver === true && where.contenders >= handoverContendersMin;
   using waiter = new Waiter(zk, own.path, signal);
+  using _anchor = handsOver ? anchorAt(zk, keyOf(spec), own) : null;
+  // At a handover, no listing shows that our own node still exists.
+  if (handsOver) hold.watchEarly();
   while (where?.blocker !== undefined) {
     const path = join(spec.dir, where.blocker);
     if (!handsOver) await waitForChange(zk, path, waiter);
-    else if (await waitForHandover(zk, path, waiter)) {
-      // No listing has shown that our own node still exists.
-      if (await hold.confirm(signal)) break;
-      if ((hold.signal.reason as LostError).reason === 'deleted') throw deletedWhileWaiting(own);
-      return false;
-    }
+    else if ((await waitForHandover(zk, path, waiter)) && hold.confirmWatched()) break;
     where = await findPosition(zk, spec, own, null, waiter.signal);
   }
   const isHeld = where !== null && (hold.state === 'held' || hold.confirmContended());

@@ -47,8 +47,9 @@ it.each([false, true])('is not granted when a waiter gives up (its node was writ
   expect((await third).state).toBe('held');
 });
 
-it('is not granted to a waiter whose node was deleted', async () => {
-  await stage.other.delete(nodes[1]);
+it.each([true, false])('is not granted to a waiter whose node was deleted (long before: %s)', async (isEarly) => {
+  void stage.other.delete(nodes[1]);
+  if (isEarly) await stage.quiesce();
   await holder.release();
   await expect(second).rejects.toMatchObject({ code: 'Lost', reason: 'deleted' });
   expect((await third).state).toBe('held');
@@ -60,7 +61,6 @@ it.each([
   { op: 'set', when: 'afterApply', do: 'disconnect' },
   { op: 'set', do: 'expire' },
   { op: 'watchEvent', times: 2, do: 'disconnect' },
-  { op: 'exists', do: 'disconnect' },
 ] as const)('reaches the next waiter after the fault %o', async (fault) => {
   const { hits } = stage.server.faults.inject(fault);
   await stage.until(holder.release());
