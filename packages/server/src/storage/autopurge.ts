@@ -63,7 +63,8 @@ export class Autopurge {
         },
       },
       jitter: Math.random(),
-      syncLimitMs: settings.config.syncLimitTicks * settings.config.tickTimeMs,
+      // A standalone server accepts syncLimit=0.
+      syncLimitMs: settings.config.syncLimitTicks * settings.config.tickTimeMs || Infinity,
       survey: task(async () => {
         this.#measuredAt = performance.now();
         return (this.#usage = await measureDisk(disk.dirs));
