@@ -51,7 +51,9 @@ export class Hold implements AsyncDisposable {
   #cancelTimer: (() => void) | null = null;
   #state: HoldState = 'unconfirmed';
   #remove = removeOwn;
+  /** Reads of our nodes that are in flight or have failed. */
   #checksPending = 0;
+  #isWatchedEarly = false;
 
   /**
    * Tracks the ephemeral nodes `own`, which count as held after `confirm` or `confirmSeen`. `onChange` is called when
@@ -126,6 +128,7 @@ export class Hold implements AsyncDisposable {
    * @internal
    */
   watchEarly(): void {
+    this.#isWatchedEarly = true;
     this.#checkAndWatch(this.path);
   }
 
@@ -274,7 +277,8 @@ export class Hold implements AsyncDisposable {
         else if (path === this.path && stat?.version !== 0) this.#onChange?.();
       },
       (error: unknown) => {
-        if (this.#watching.signal.aborted) return;
+        // A waiter keeps its place, because a listing will show whether its node exists.
+        if (this.#watching.signal.aborted || (this.#isWatchedEarly && this.#state === 'unconfirmed')) return;
         this.lose('deleted', ZkError.is(error) ? error.message : 'its node cannot be read');
       },
     );

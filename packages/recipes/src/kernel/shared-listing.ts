@@ -6,12 +6,15 @@ import { namesIn } from './children.ts';
 import { handoverContendersMin } from './handover.ts';
 import type { OwnNode } from './own-node.ts';
 import { inOrder } from './sequence.ts';
+import { abortable } from './waiter.ts';
+
+type Names = readonly string[];
 
 /** The last waiter of a client that knows its position. */
 interface Anchor {
   readonly own: OwnNode;
-  readonly stopped: Promise<void>;
-  listing?: Promise<{ readonly names: readonly string[]; readonly ranks: ReadonlyMap<string, number> }>;
+  /** The contenders that wait for the listing, by name. */
+  readonly sharers: Map<string, (names: Names) => void>;
 }
 
 const anchorsByClient = new WeakMap<Client, Map<string, Anchor>>();
@@ -20,35 +23,34 @@ const anchorsByClient = new WeakMap<Client, Map<string, Anchor>>();
 export const hasAnchor = (zk: Client, key: string): boolean => anchorsByClient.get(zk)?.has(key) === true;
 
 /** Lets later contenders defer their listing until the result is disposed. */
-export function anchorAt(zk: Client, key: string, own: OwnNode): Disposable {
+export function anchorAt(zk: Client, key: string, own: OwnNode, bases: Names): Disposable {
   const anchors = anchorsByClient.get(zk) ?? new Map<string, Anchor>();
   anchorsByClient.set(zk, anchors);
-  let stop: () => void;
-  const anchor = { own, stopped: new Promise<void>((resolve) => (stop = resolve)) };
+  const anchor: Anchor = { own, sharers: new Map() };
   if (own.czxid > (anchors.get(key)?.own.czxid ?? 0n)) anchors.set(key, anchor);
   return {
     [Symbol.dispose]() {
       if (anchors.get(key) === anchor) anchors.delete(key);
-      stop();
+      if (anchor.sharers.size > 0) void list(zk, anchor, bases);
     },
   };
 }
 
-/** Lists the contenders near `own` once the anchor stops waiting. Lists all at once if no anchor precedes `own`. */
-export async function sharedListing(
-  zk: Client,
-  key: string,
-  own: OwnNode,
-  bases: readonly string[],
-): Promise<readonly string[]> {
+async function list(zk: Client, { own, sharers }: Anchor, bases: Names): Promise<void> {
+  const names = inOrder(await namesIn(zk, own.dir).catch(() => []), bases).map(({ name }) => name);
+  // A slice suffices to find the predecessor, and to see that the queue is long.
+  for (const [rank, name] of names.entries())
+    sharers.get(name)?.(names.slice(Math.max(0, rank - handoverContendersMin), rank + handoverContendersMin));
+  for (const resolve of sharers.values()) resolve([]);
+}
+
+/** The contenders near `own`, once the anchor stops waiting. Empty if the caller must list them itself. */
+export async function sharedListing(zk: Client, key: string, own: OwnNode, signal?: AbortSignal): Promise<Names> {
   const anchor = anchorsByClient.get(zk)?.get(key);
-  if (anchor?.own.session !== own.session || anchor.own.czxid > own.czxid) return await namesIn(zk, own.dir);
-  anchor.listing ??= anchor.stopped.then(async () => {
-    const names = inOrder(await namesIn(zk, own.dir), bases).map(({ name }) => name);
-    return { names, ranks: new Map(names.map((name, rank) => [name, rank])) };
-  });
-  const { names, ranks } = await anchor.listing;
-  const rank = ranks.get(own.name);
-  // Enough to find the predecessor, and to see that the queue is long.
-  return rank === undefined ? [] : names.slice(Math.max(0, rank - handoverContendersMin), rank + handoverContendersMin);
+  if (anchor?.own.session !== own.session || anchor.own.czxid > own.czxid) return [];
+  try {
+    return await abortable(new Promise<Names>((resolve) => anchor.sharers.set(own.name, resolve)), signal);
+  } finally {
+    anchor.sharers.delete(own.name);
+  }
 }

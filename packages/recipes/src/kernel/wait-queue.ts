@@ -118,7 +118,7 @@ async function enter<H extends Hold>(
     abandon(zk, own);
     throw new Error(`${dir}: its sequence numbers are used up; delete it while it has no contenders to reset them`);
   }
-  listing ??= abortable(sharedListing(withoutTimeout(zk), keyOf(spec), own, names.bases), signal);
+  listing ??= sharedListing(withoutTimeout(zk), keyOf(spec), own, signal);
   const position = findPosition(withoutTimeout(zk), spec, own, listing, signal);
   return { own, hold: hold(zk, own), position };
 }
@@ -136,7 +136,7 @@ async function waitForTurn<H extends Hold>(
   if (where?.blocker === undefined) return where !== null && hold.confirmSeen();
   const handsOver = spec.handsOver === true && where.contenders >= handoverContendersMin;
   using waiter = new Waiter(zk, own.path, signal);
-  using _anchor = handsOver ? anchorAt(zk, keyOf(spec), own) : null;
+  using _anchor = handsOver ? anchorAt(zk, keyOf(spec), own, spec.names.bases) : null;
   // At a handover, no listing shows that our own node still exists.
   if (handsOver) hold.watchEarly();
   while (where?.blocker !== undefined) {

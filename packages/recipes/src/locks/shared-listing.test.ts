@@ -55,6 +55,13 @@ it.each([0, 1, 4])('waiter %i can give up at once', async (n) => {
   expect(await drain()).toEqual([0, 1, 2, 3, 4].toSpliced(n, 1));
 });
 
+it.each(['children', 'exists'] as const)('they keep their places if one %s fails', async (op) => {
+  const { hits } = stage.server.faults.inject({ op, session: stage.zk.session!.id, do: { error: 'ThrottledOp' } });
+  aborts[0].abort();
+  expect(await drain()).toEqual([1, 2, 3, 4]);
+  expect(hits).toHaveLength(1);
+});
+
 it('they rejoin after the session expires', async () => {
   stage.server.expireSession(stage.zk);
   expect((await drain()).toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3, 4]);
