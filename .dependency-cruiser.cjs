@@ -42,7 +42,7 @@ const layers = {
   'recipes/src': 'kernel locks election barriers counters caches nodes discovery queue work',
   'testing/src': 'time faults machine network servers api',
   'shell/src': 'text session commands interpreter',
-  'cli/src': 'lib diagram connection nodes admin-client ensemble transfer commands',
+  'cli/src': 'lib installation diagram connection nodes admin-client ensemble transfer commands',
   'console/src': `preferences.ts router.ts paths.ts format.ts strings ui api clients recipes tree search space sessions
     watches log overview storage cluster access settings shell explorer help pages.ts frame`,
   'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults
@@ -213,8 +213,8 @@ module.exports = {
       name: 'tools-before-the-build',
       comment: 'these run before anything is installed or compiled: they need Node and nothing else',
       severity: 'error',
-      from: { path: '^tools/(setup|build-console|start|ci|test/results)\\.mjs$|^tests/tiers\\.mjs$' },
-      to: { dependencyTypesNot: ['core'], pathNot: '/(tiers|results)\\.mjs$' },
+      from: { path: '^tools/(setup|npm|build-console|start|ci|test/results)\\.mjs$|^tests/tiers\\.mjs$' },
+      to: { dependencyTypesNot: ['core'], pathNot: '/(tiers|results|npm)\\.mjs$' },
     },
     ...packageRules,
     ...layerRules,

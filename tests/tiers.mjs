@@ -31,7 +31,7 @@ export const parts = {
   peers: { tier: 'ci', dirs: ['tests/fuzz/peer'], offline: true },
   faults: { tier: 'ci', dirs: ['tests/faults'] },
   simulation: { tier: 'ci', dirs: ['tests/simulation'] },
-  differential: { tier: 'ci', dirs: ['tests/compat/{differential,configurations}'] },
+  differential: { tier: 'ci', dirs: ['tests/compat/{differential,configurations,installations}'] },
   apache: { tier: 'ci', dirs: ['tests/compat/{disk,mixed-ensemble,bounds,security}'] },
   clients: { tier: 'ci', dirs: ['tests/compat/{clients,recipes}'] },
   systems: { tier: 'full', dirs: ['tests/compat/systems'] },

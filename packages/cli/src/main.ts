@@ -19,6 +19,15 @@ function processContext(): Context {
   let interruption: AbortController | null = null;
   return {
     env: process.env,
+    script: calledAs === undefined ? undefined : process.argv[nameAt],
+    enter({ env, cwd, umask }) {
+      for (const name of Object.keys({ ...process.env, ...env })) {
+        if (env[name] === undefined) Reflect.deleteProperty(process.env, name);
+        else process.env[name] = env[name];
+      }
+      if (cwd !== process.cwd()) process.chdir(cwd);
+      if (umask !== undefined) process.umask(umask);
+    },
     stdout: process.stdout,
     written: () =>
       new Promise((resolve, reject) => {

@@ -40,6 +40,8 @@ export interface Calls {
   /** Fails unless the keytab has a key of the principal. Does not contact the KDC. */
   checkKeytab(credentials: Credentials): void;
   accept(credentials: Credentials, token: Uint8Array): Step;
+  /** Fails unless the credentials yield a valid ticket-granting ticket. */
+  logIn(credentials: Credentials): Promise<void>;
   initiate(credentials: Credentials, service: Service): Promise<Step>;
   next(exchange: string, token: Uint8Array): Step;
   forgetTickets(credentials: Credentials, service: Service): void;

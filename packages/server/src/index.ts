@@ -6,6 +6,7 @@ export { runServer } from './lifecycle/run.ts';
 export { ConfigError } from './config/load.ts';
 export { loadConfig } from './aliases.ts';
 export type { Config, LoadedConfig } from './aliases.ts';
+export type { JavaOption, JavaOptions } from './config/java-options.ts';
 export { lookUpOwnHost, reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config-tools/review.ts';
 export type { ReviewedSetting } from './config-tools/review.ts';
 export { reviewKerberos } from './config-tools/review-kerberos.ts';
@@ -39,7 +40,8 @@ export { LabelIndex } from './storage/label-index.ts';
 export type { ClientLabels } from './storage/label-index.ts';
 /** Helpers for TLS and SASL configuration files. Certificates are created by `@corral/server/authority`. */
 export { warningDays } from './cluster/checks.ts';
-export { javaClientKerberos, javaClientTls } from './security/java-client.ts';
+export { javaClientKerberos, javaClientLogin, javaClientTls } from './security/java-client.ts';
+export type { JavaKerberosLogin } from './security/java-client.ts';
 export { daysUntil } from './security/security.ts';
 export { readCertificates, readKeyPair } from './security/stores.ts';
 export { ownCredentials } from './security/tls-context.ts';

@@ -6,8 +6,21 @@ export interface Terminal {
   readonly output: NodeJS.WritableStream;
 }
 
+export type Env = Readonly<Record<string, string | undefined>>;
+
+/** The state that a process inherits from the script that starts it. */
+export interface ProcessState {
+  readonly env: Env;
+  readonly cwd: string;
+  readonly umask?: number;
+}
+
 export interface Context {
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Env;
+  /** The path by which the program was called, if its name is zkCli or zkServer. */
+  readonly script?: string | undefined;
+  /** Changes the state of this process, and so of its future children. */
+  enter?(state: ProcessState): void;
   /** Receives the command's results. */
   readonly stdout: { write(bytes: Uint8Array | string): unknown; readonly isTTY?: boolean | undefined };
   /** Resolves once stdout is flushed; rejects on a write error. `queue take` awaits it before acknowledging an item. */

@@ -1,34 +1,42 @@
 // The child process that calls the Kerberos library for its parent, and ends with it.
 
 import { decode, encode } from '../messages.ts';
-import type { Calls, Credentials, Reply, Request, Service, Step } from '../messages.ts';
+import type { Calls, Credentials, Reply, Request, Service } from '../messages.ts';
 import { withAdvice } from './advice.ts';
 import { canonicalHost } from './canonical-hosts.ts';
 import { accept, initiate, next } from './exchanges.ts';
 import { checkKeytab } from './security-context.ts';
-import { forgetTickets } from './tickets.ts';
+import { forgetTickets, logIn } from './tickets.ts';
 
 const kdcTimeoutMs = 8000;
 
-/** Starts a login with a timeout. The KDC request continues after it, so that a later login finds the ticket. */
-async function initiateInTime(credentials: Credentials, service: Service): Promise<Step> {
+/** Awaits a login with a timeout. The KDC request continues after it, so that a later login finds the ticket. */
+async function inTime<T>(request: Promise<T>, credentials: Credentials, service?: Service): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`the KDC did not answer within ${kdcTimeoutMs} ms`)), kdcTimeoutMs);
   });
   try {
-    return await Promise.race([initiate(credentials, service), timeout]);
+    return await Promise.race([request, timeout]);
   } catch (cause) {
     const { principal, keytab, ticketCache } = credentials;
     const source = keytab ?? ticketCache ?? 'the default ticket cache';
-    const login = `Kerberos login${principal === undefined ? '' : ` of ${principal}`} from ${source} to ${service.name}`;
+    const login = `Kerberos login${principal === undefined ? '' : ` of ${principal}`} from ${source}${service ? ` to ${service.name}` : ''}`;
     throw new Error(`${login} failed: ${(cause as Error).message}`, { cause });
   } finally {
     clearTimeout(timer);
   }
 }
 
-const calls: Calls = { checkKeytab, accept, initiate: initiateInTime, next, forgetTickets, canonicalHost };
+const calls: Calls = {
+  checkKeytab,
+  accept,
+  logIn: (credentials) => inTime(logIn(credentials), credentials),
+  initiate: (credentials, service) => inTime(initiate(credentials, service), credentials, service),
+  next,
+  forgetTickets,
+  canonicalHost,
+};
 
 async function answer({ id, name, args }: Request): Promise<Reply> {
   try {

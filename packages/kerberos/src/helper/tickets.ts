@@ -21,6 +21,19 @@ const cacheOf = (credentials: Credentials, service: Service): string =>
 export const forgetTickets = (credentials: Credentials, service: Service): void =>
   void usable.delete(cacheOf(credentials, service));
 
+export async function logIn(credentials: Credentials): Promise<void> {
+  const context = new SecurityContext();
+  try {
+    if (credentials.keytab !== undefined) checkKeytab(credentials);
+    // A keytab's ticket must not replace those in the user's cache.
+    const ticketCache =
+      credentials.keytab === undefined ? credentials.ticketCache : `MEMORY:${JSON.stringify(credentials)}`;
+    if ((await context.logIn({ ...credentials, ticketCache })) === 0) throw new Error('ticket expired');
+  } finally {
+    context.free();
+  }
+}
+
 /** Requests for one service run in sequence and share a failure, so an unresponsive KDC occupies only one thread. */
 export async function firstToken(context: SecurityContext, credentials: Credentials, service: Service): Promise<Step> {
   const cache = cacheOf(credentials, service);

@@ -79,6 +79,10 @@ it('a JAAS file gets the properties that it names, and they stay secret', () => 
   expect(JSON.stringify(loaded)).not.toContain('hush');
 });
 
+it.each(['ZOOKEEPER_SECURE_CLIENT_PORT', 'ZOOKEEPER_SSL_QUORUM'])("Confluent's %s is not dropped", (name) => {
+  expect(() => load([], {}, { [name]: 'true' })).toThrow(name);
+});
+
 it("a member of Confluent's image does not start standalone", () => {
   expect(() => load([], {}, { ZOOKEEPER_SERVERS: 'a:2888:3888;b:2888:3888' })).toThrow('ZOO_SERVERS');
   expect(load([], {}, { ZOOKEEPER_SERVERS: 'a:2181,b:2181' }).ignored).toHaveLength(1);

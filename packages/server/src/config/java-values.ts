@@ -1,6 +1,6 @@
 // Values that ZooKeeper starts with although they are invalid, or reads differently than their author may expect.
 
-import { join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import type { Draft } from './draft.ts';
 import { protections } from './protections.ts';
 import type { Setting } from './setting.ts';
@@ -100,5 +100,15 @@ export function checkMisreadDirectories({ values, sources, problems }: Draft, li
       problems.push(
         `${sources[name]}: ${name}=${dir}: the data is in ${found}, the same name in another encoding; rename that directory`,
       );
+  }
+}
+
+/** Corral shortens `link/..` as text, while Java follows the link. Call it before the directories are resolved. */
+export function checkLinkedDirectories({ values, sources, problems }: Draft, { cwd, listDir }: LoadInput): void {
+  const hasData = (dir: string): boolean => listDir(dir).includes('version-2');
+  for (const name of ['dataDir', 'dataLogDir'] as const) {
+    const path = values[name];
+    if (path.includes('/..') && hasData(isAbsolute(path) ? path : `${cwd}/${path}`) && !hasData(resolve(cwd, path)))
+      problems.push(`${sources[name]}: ${name} has ".." after a symbolic link; write the real path of the data`);
   }
 }

@@ -15,6 +15,7 @@ import type { ImageLogins } from './image-logins.ts';
 import { takeJaasProperties } from './jaas-properties.ts';
 import type { JaasProperties } from './jaas-properties.ts';
 import {
+  checkLinkedDirectories,
   checkMisreadDirectories,
   javaSpelling,
   literalSyntax,
@@ -89,6 +90,7 @@ export function loadConfig(
   draft.ignored.push(...collected.ignored);
   takeAll(draft, collected.entries);
   const members = membersOf(draft, collected, readFile, input.cwd);
+  checkLinkedDirectories(draft, files);
   deriveValues(draft, collected, input);
   checkMisreadDirectories(draft, listDir);
   const known = draft.problems.length;
@@ -103,7 +105,7 @@ export function loadConfig(
   checkCombinations(draft);
   checkSecurity(draft, imageLogins, ensemble !== undefined);
   const jaasProperties = takeJaasProperties(draft, collected.entries, readFile);
-  checkLostProtections(draft, collected.entries, collected.overridden);
+  checkLostProtections(draft, collected);
   if (draft.problems.length > 0) throw new ConfigError([...draft.problems, ...typoHints(draft)]);
   const config: Config = {
     ...draft.values,

@@ -14,6 +14,7 @@ import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import { rows } from './sources.ts';
+import type { Collected } from './sources.ts';
 
 export const lessSafe = 'and starting without it would be less safe than what was asked for';
 
@@ -33,12 +34,15 @@ export const protections: ReadonlySet<SettingName> = new Set<SettingName>([
 ]);
 const permissive: Partial<Record<SettingName, string>> = { consoleMode: 'write', quorumAllowedAddresses: 'any' };
 
-/** Fails startup if a security setting would be ignored. `overridden`: image variables that zoo.cfg replaces. */
-export function checkLostProtections(
-  draft: Draft,
-  entries: readonly RawEntry[],
-  overridden: readonly RawEntry[],
-): void {
+/** Fails startup if a security setting would be ignored. */
+export function checkLostProtections(draft: Draft, { entries, overridden, unread }: Collected): void {
+  for (const entry of unread) {
+    const meaning = meaningOf(entry);
+    if (meaning.kind === 'row' && isLost(draft, meaning.name, entry.value))
+      draft.problems.push(
+        `${entry.where} is not applied by this way of starting, ${lessSafe}. Set ${meaning.row.key} in the configuration file`,
+      );
+  }
   for (const entry of entries) {
     const meaning = meaningOf(entry);
     if (meaning.kind === 'ignored' && meaning.meant !== undefined && isLost(draft, meaning.meant, entry.value))

@@ -8,6 +8,7 @@ import type { PropertyEntry } from './properties.ts';
 import type { ImageLogins } from './image-logins.ts';
 import { imageVariables } from './image-variables.ts';
 import type { ImageServerId } from './image-variables.ts';
+import { javaEntries, propertyArgument } from './java-options.ts';
 import type { AvailableMemory } from './memory-limits.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
@@ -34,6 +35,8 @@ export interface Collected {
   readonly entries: RawEntry[];
   /** The image variables that a configuration file replaces. */
   readonly overridden: readonly RawEntry[];
+  /** System properties in files and variables that this start does not read. */
+  readonly unread: readonly RawEntry[];
   readonly problems: string[];
   readonly ignored: { key: string; reason: string }[];
   readonly configFile: string | undefined;
@@ -59,7 +62,7 @@ export function collect(input: LoadInput): Collected {
   const problems: string[] = [];
   const ignored: Collected['ignored'] = [];
   const args = parseArguments(input.argv, problems);
-  const jvm = jvmVariables({ ...input.env, JVMFLAGS: jvmFlags(input, problems) }, ignored);
+  const jvm = javaEntries(input, problems, ignored);
   const named = args.configFile === undefined ? undefined : resolve(input.cwd, args.configFile);
   const configFile = named ?? mountedFile(input, problems);
   const file = configFile === undefined ? undefined : (input.fileEntries ?? readEntries(input, configFile, problems));
@@ -75,18 +78,19 @@ export function collect(input: LoadInput): Collected {
   const fromImage = image.entries.filter(
     ({ where }) => configFile === undefined || where.startsWith(`${adminAddressVariable} `),
   );
-  if (configFile === undefined) checkConfluent(input.env, [...fromImage, ...args.entries], { problems, ignored });
+  if (configFile === undefined) checkConfluent(input, [...fromImage, ...args.entries], { problems, ignored });
   const dynamic = dynamicEntries(input, file ?? fromImage, problems);
   const alwaysEnv = rows.flatMap(([name, row]) => entryOfVariable(name, row.env, input.env));
   return {
     entries: [
-      ...jvm,
+      ...jvm.applied,
       ...fromImage,
       ...(file ?? []).map(toRaw(configFile ?? '')),
       ...dynamic,
       ...alwaysEnv,
       ...args.entries,
     ],
+    unread: jvm.unread,
     overridden: image.entries.filter((entry) => !fromImage.includes(entry)),
     problems,
     ignored,
@@ -98,26 +102,37 @@ export function collect(input: LoadInput): Collected {
   };
 }
 
-/** Silently ignoring Confluent's variables would turn each ensemble member into a standalone server. */
+/** Silently ignoring Confluent's variables would serve an empty tree, split an ensemble or turn TLS off. */
 function checkConfluent(
-  env: LoadInput['env'],
+  { env, listDir }: LoadInput,
   entries: readonly RawEntry[],
   found: Pick<Collected, 'problems' | 'ignored'>,
 ): void {
   const reason =
     "the variables of Confluent's image are not read; set ZOO_MY_ID, ZOO_SERVERS and ZOO_CFG_EXTRA, or mount a zoo.cfg";
-  const hasMembers = entries.some(({ key }) => /^server\.|^dynamicConfigFile$/.test(key));
+  const has = (pattern: RegExp): boolean => entries.some(({ key }) => pattern.test(key));
+  const isLost = (key: string, value: string): boolean =>
+    (key === 'ZOOKEEPER_SERVERS' && /:\d+:\d+.*;./.test(value) && !has(/^server\.|^dynamicConfigFile$/)) ||
+    (key === 'ZOOKEEPER_SECURE_CLIENT_PORT' && !has(/secureClientPort$/)) ||
+    (key === 'ZOOKEEPER_SSL_QUORUM' && /^true$/i.test(value) && !has(/sslQuorum$/));
+  const hasData = (dir: string): boolean => listDir(dir).includes('version-2');
+  if (
+    entries.findLast(({ key }) => key === 'dataDir')?.value === '/data' &&
+    hasData(confluentData) &&
+    !hasData('/data')
+  )
+    found.problems.push(`${confluentData} holds data, but /data is empty; set ZOO_DATA_DIR and ZOO_DATA_LOG_DIR`);
   for (const [key, value = ''] of Object.entries(env)) {
     // Skip tcp:// values: Kubernetes injects such variables (ZOOKEEPER_PORT, say) for each Service.
     if (!confluentVariable.test(key) || /^(tcp:|$)/.test(value)) continue;
-    if (key === 'ZOOKEEPER_SERVERS' && /:\d+:\d+.*;./.test(value) && !hasMembers)
-      found.problems.push(`${key}: ${reason}`);
+    if (isLost(key, value)) found.problems.push(`${key}: ${reason}`);
     else found.ignored.push({ key, reason });
   }
 }
 
-const confluentVariable =
-  /^ZOOKEEPER_(SERVERS|SERVER_ID|(SECURE_)?CLIENT_PORT|TICK_TIME|(INIT|SYNC)_LIMIT|(SSL|AUTH|REQUIRE)_\w+)$/;
+const confluentData = '/var/lib/zookeeper/data';
+/** Excludes the variables of a Kubernetes Service, and those that only locate an installation or its clients' server. */
+const confluentVariable = /^ZOOKEEPER_(?!(\w+_)?SERVICE_|(\w+_)?PORT_\d|(HOME|PREFIX|VERSION|CONNECT|HOSTS?|PORT)$)/;
 
 /** Finds zoo.cfg at the location of the official or the Bitnami image. */
 function mountedFile({ env, readFile }: LoadInput, problems: string[]): string | undefined {
@@ -219,40 +234,6 @@ function parseArguments(argv: readonly string[], problems: string[]): Arguments 
   }
   // Flags override -D arguments regardless of their order.
   return { entries: [...entries.filter(isProperty), ...entries.filter((entry) => !isProperty(entry))], configFile };
-}
-
-function propertyArgument(argument: string): RawEntry {
-  const equals = argument.indexOf('=');
-  const key = equals < 0 ? argument.slice(2) : argument.slice(2, equals);
-  return { naming: 'argument', key, value: equals < 0 ? '' : argument.slice(equals + 1).trim(), where: `-D${key}` };
-}
-
-/**
- * zkServer.sh passes these variables to the JVM in this order, and we accept their -D arguments too. The
- * configuration file takes precedence, as in Apache, where it is read later.
- */
-function jvmVariables(env: LoadInput['env'], ignored: Collected['ignored']): RawEntry[] {
-  const entries: RawEntry[] = [];
-  const noCreate = 'ZOO_DATADIR_AUTOCREATE_DISABLE';
-  if ((env[noCreate] ?? '') !== '')
-    entries.push({ naming: 'row', key: 'dataDirAutocreate', value: 'false', where: `${noCreate} (environment)` });
-  for (const name of ['SERVER_JVMFLAGS', 'JVMFLAGS']) {
-    for (const argument of (env[name] ?? '').split(/\s+/).filter((part) => part !== '')) {
-      if (argument.startsWith('-D'))
-        entries.push({ ...propertyArgument(argument), naming: 'property', where: `${name} (environment)` });
-      else ignored.push({ key: name, reason: 'JVM arguments other than -D have no effect' });
-    }
-  }
-  return entries;
-}
-
-/** Reads JVMFLAGS or, as in Bitnami's image, the file that JVMFLAGS_FILE names. */
-function jvmFlags({ env, readFile }: LoadInput, problems: string[]): string | undefined {
-  const file = env['JVMFLAGS_FILE'] ?? '';
-  if (file === '') return env['JVMFLAGS'];
-  const text = readFile(file);
-  if (text === undefined) problems.push(`JVMFLAGS_FILE=${file}: there is no such file; mount it, or set JVMFLAGS`);
-  return text;
 }
 
 function entryOfVariable(name: SettingName, variable: string | undefined, env: LoadInput['env']): RawEntry[] {

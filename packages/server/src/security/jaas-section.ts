@@ -14,12 +14,18 @@ export interface Section {
   /** `user_*`, `username` and `password`. As in ZooKeeper, they are ignored beside a Kerberos login. */
   readonly passwords: ReadonlyMap<string, string>;
   readonly kerberos?: Credentials;
+  /** All credentials of the Kerberos login, in Java's order: the ticket cache, then the keytab. */
+  readonly candidates?: readonly Credentials[];
 }
 
 const kerberosModule = 'com.sun.security.auth.module.Krb5LoginModule';
 
-/** Undefined if there is no such section. Throws ConfigError. */
-export function readSection(source: Source, section: string): Section | undefined {
+/** Undefined if there is no such section. `defaults` are options of a Kerberos login. Throws ConfigError. */
+export function readSection(
+  source: Source,
+  section: string,
+  defaults: ReadonlyMap<string, string> = new Map(),
+): Section | undefined {
   const { jaasFile: file } = source;
   if (file === undefined) return undefined;
   const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
@@ -40,13 +46,14 @@ export function readSection(source: Source, section: string): Section | undefine
     logins,
     /^(principal|keyTab|ticketCache|useKeyTab|useTicketCache|isInitiator)$/,
   );
-  const kerberos = credentialsOf(options);
+  const candidates = credentialsOf(new Map([...defaults, ...options]));
+  const kerberos = candidates.at(-1);
   if (kerberos === undefined)
     throw unusable(
       file,
       `the section ${section} needs useKeyTab=true with keyTab and principal, or useTicketCache=true`,
     );
-  return { passwords: new Map(), kerberos };
+  return { passwords: new Map(), kerberos, candidates };
 }
 
 export function neededSection(source: Source, name: string): Section {
@@ -62,13 +69,14 @@ export function serviceKeyOf(source: Source, name: string): Credentials | undefi
   throw unusable(source.jaasFile!, `the section ${name} needs useKeyTab=true, keyTab and principal="service/host"`);
 }
 
-function credentialsOf(options: ReadonlyMap<string, string>): Credentials | undefined {
+function credentialsOf(options: ReadonlyMap<string, string>): Credentials[] {
   const isOn = (option: string): boolean => options.get(option)?.toLowerCase() === 'true';
   const [principal, keytab, ticketCache] = ['principal', 'keyTab', 'ticketCache'].map((key) => options.get(key));
   const onlyAccepts = options.has('isInitiator') && !isOn('isInitiator');
+  const found: Credentials[] = isOn('useTicketCache') ? [{ principal, ticketCache }] : [];
   if (isOn('useKeyTab') && keytab && principal)
-    return { principal, keytab: keytab.replace(/^file:/i, ''), ...(onlyAccepts && { onlyAccepts }) };
-  return isOn('useTicketCache') ? { principal, ticketCache } : undefined;
+    found.push({ principal, keytab: keytab.replace(/^file:/i, ''), ...(onlyAccepts && { onlyAccepts }) });
+  return found;
 }
 
 function optionsOf(

@@ -1,13 +1,15 @@
 // The TLS and Kerberos properties of a Java client. Most have the names of the server's settings, and pass the same checks.
 
 import type { ConnectionOptions } from 'node:tls';
+import { expand } from '../config/jaas-properties.ts';
 import { quote } from '../config/draft.ts';
 import { Secret, boolean } from '../config/value-types.ts';
-import { ConfigError, parseSettings } from '../config/load.ts';
+import { ConfigError, parseSettings, readTextFile } from '../config/load.ts';
 import { bareKey, meaningOf } from '../config/names.ts';
 import { PropertySyntaxError, parseProperties } from '../config/properties.ts';
 import { saslSettings, tlsSettingsOf } from '../config/settings-security.ts';
 import { readSection } from './jaas-section.ts';
+import type { Section } from './jaas-section.ts';
 import { clientOptionsOf } from './tls-context.ts';
 
 const secureKey = 'zookeeper.client.secure';
@@ -36,18 +38,82 @@ export function javaClientKerberos(
 ):
   | Partial<Record<'principal' | 'keytab' | 'ticketCache' | 'servicePrincipal' | 'configFile', string | undefined>>
   | undefined {
-  const properties = new Map([...propertiesOf(text)].filter(([, value]) => value !== ''));
-  const location = properties.get('java.security.auth.login.config');
-  if (location === undefined || properties.get('zookeeper.sasl.client')?.toLowerCase() === 'false') return undefined;
-  const jaasFile = saslSettings.jaasFile.kind.parse(location)?.value;
-  const jaasProperties = Object.fromEntries([...properties].map(([key, value]) => [key, new Secret(value)]));
-  const login = readSection({ jaasFile, jaasProperties }, properties.get('zookeeper.sasl.clientconfig') ?? 'Client');
-  const service = properties.get('zookeeper.sasl.client.username') ?? 'zookeeper';
-  const servicePrincipal = properties.get('zookeeper.server.principal') ?? `${service}/_HOST`;
-  return (
-    login?.kerberos && { ...login.kerberos, servicePrincipal, configFile: properties.get('java.security.krb5.conf') }
-  );
+  const properties = withoutEmpty([...propertiesOf(text)]);
+  const login = clientSection(properties)?.kerberos;
+  return login && { ...login, ...serviceOf(properties) };
 }
+
+/** How a Java client logs in with Kerberos. */
+export interface JavaKerberosLogin {
+  /** The first that yields a ticket is used. */
+  readonly credentials: readonly Partial<Record<'principal' | 'keytab' | 'ticketCache', string | undefined>>[];
+  readonly servicePrincipal: string;
+  /** Whether `_HOST` is the server's name by reverse DNS. */
+  readonly canonicalizes: boolean;
+  readonly configFile: string | undefined;
+  /** A default realm and its KDCs, which override krb5.conf. */
+  readonly realm: string | undefined;
+  readonly kdcs: readonly string[];
+}
+
+/** The SASL login for these system properties and this client configuration; undefined if off. Throws ConfigError. */
+export function javaClientLogin(
+  system: ReadonlyMap<string, string>,
+  configuration: string,
+): JavaKerberosLogin | { readonly username: string; readonly password: string } | undefined {
+  // The JVM's own properties have no effect in the file, so they must not override the real ones.
+  const own = [...system].filter(([key]) => !key.startsWith('zookeeper.'));
+  const properties = withoutEmpty([...system, ...propertiesOf(configuration), ...own]);
+  if (!isOn(properties, 'zookeeper.sasl.client')) return undefined;
+  const section = clientSection(properties, loginDefaults(properties));
+  if (section?.candidates !== undefined)
+    return {
+      credentials: section.candidates,
+      ...serviceOf(properties),
+      canonicalizes:
+        isOn(properties, 'zookeeper.sasl.client.canonicalize.hostname') &&
+        !properties.has('zookeeper.server.principal'),
+      realm: properties.get('java.security.krb5.realm'),
+      kdcs: properties.get('java.security.krb5.kdc')?.split(/:(?!\d+(?::|$))/) ?? [],
+    };
+  const [username, password] = ['username', 'password'].map((key) => section?.passwords.get(key));
+  if (username !== undefined && password !== undefined) return { username, password };
+  throw new ConfigError([
+    `${properties.get(jaasKey)} has no section ${sectionName(properties)} with a username and password, or a Kerberos login`,
+  ]);
+}
+
+type Properties = ReadonlyMap<string, string>;
+
+const jaasKey = 'java.security.auth.login.config';
+const withoutEmpty = (entries: [string, string][]): Properties => new Map(entries.filter(([, value]) => value !== ''));
+const isOn = (properties: Properties, key: string): boolean => (properties.get(key) ?? 'true').toLowerCase() === 'true';
+const sectionName = (properties: Properties): string => properties.get('zookeeper.sasl.clientconfig') ?? 'Client';
+
+function clientSection(properties: Properties, defaults?: Properties): Section | undefined {
+  const location = properties.get(jaasKey);
+  if (location === undefined || !isOn(properties, 'zookeeper.sasl.client')) return undefined;
+  const jaasProperties = Object.fromEntries([...properties].map(([key, value]) => [key, new Secret(value)]));
+  const jaasFile = saslSettings.jaasFile.kind.parse(expand(location, jaasProperties) ?? location)?.value;
+  return readSection({ jaasFile, jaasProperties }, sectionName(properties), defaults);
+}
+
+/** The values of the options that a Krb5LoginModule omits. */
+function loginDefaults(properties: Properties): Properties {
+  const krb5 = readTextFile(properties.get('java.security.krb5.conf') ?? '/etc/krb5.conf') ?? '';
+  const home = properties.get('user.home') ?? expand(`\${user.home}`);
+  return withoutEmpty([
+    ['principal', properties.get('sun.security.krb5.principal') ?? ''],
+    ['keyTab', /^\s*default_keytab_name\s*=\s*(\S+)/m.exec(krb5)?.[1] ?? `${home}/krb5.keytab`],
+  ]);
+}
+
+const serviceOf = (properties: Properties): Pick<JavaKerberosLogin, 'servicePrincipal' | 'configFile'> => ({
+  servicePrincipal:
+    properties.get('zookeeper.server.principal') ??
+    `${properties.get('zookeeper.sasl.client.username') ?? 'zookeeper'}/_HOST`,
+  configFile: properties.get('java.security.krb5.conf'),
+});
 
 function propertiesOf(text: string): ReadonlyMap<string, string> {
   if (text.includes('\0')) throw new ConfigError(['expected a properties file in UTF-8']);

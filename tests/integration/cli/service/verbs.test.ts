@@ -9,7 +9,6 @@ import { hostname, tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startServer } from '@corral/server';
-import { parseZkServer } from '../../../../packages/cli/src/commands/server/zk-server.ts';
 import { freePort } from '../../../harness/ports.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
@@ -148,18 +147,6 @@ test('a server that cannot start says why', async () => {
 });
 
 test('the command line is the one of zkServer.sh', async () => {
-  const env = { ZOOCFGDIR: '/etc/zookeeper' };
-  expect(parseZkServer(['start'], env)).toEqual({ verb: 'start', argv: ['/etc/zookeeper/zoo.cfg'] });
-  expect(parseZkServer(['--config', '/conf', 'stop', 'other.cfg'], env)).toEqual({
-    verb: 'stop',
-    argv: ['/conf/other.cfg'],
-  });
-  expect(parseZkServer(['status', path.join(directory, 'zoo.cfg')], env)?.argv).toEqual([
-    path.join(directory, 'zoo.cfg'),
-  ]);
-  expect(parseZkServer(['start'], {})).toEqual({ verb: 'start', argv: [] });
-  expect(parseZkServer(['begin'], env)).toBeUndefined();
-  expect(parseZkServer(['--config'], env)).toBeUndefined();
   expect(await zkServer('begin')).toMatchObject({ code: 1, err: expect.stringContaining('Usage: zkServer') as string });
   expect((await zkServer('print-cmd')).out).toContain('corral.js server');
   expect((await zkServer('version')).out).toMatch(/^Corral, version \d/);

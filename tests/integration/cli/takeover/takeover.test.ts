@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
-import { readAssignments, unknown } from '../../../../packages/cli/src/commands/init/shell-assignments.ts';
+import { readAssignments, unknown } from '../../../../packages/cli/src/installation/shell-assignments.ts';
 
 const corral = corralBesideServer();
 let dir = '';

@@ -16,6 +16,7 @@ import { existing, missesLogs } from '../../lib/data-files.ts';
 import { diskFindings, limitFindings } from './limits.ts';
 
 interface DoctorOptions {
+  readonly runStartFiles?: boolean;
   readonly config?: string;
   readonly dataDir?: string;
   readonly dataLogDir?: string;
@@ -32,6 +33,7 @@ export function registerDoctor(program: Command, context: Context): void {
     .command('doctor')
     .description('diagnose an ensemble, a configuration or a data directory')
     .option('--config <file>', 'report which settings of a zoo.cfg are used, ignored or rejected')
+    .option('--run-start-files', "with --config: execute ZooKeeper's start files, such as java.env, in bash")
     .option('--data-dir <dir>', 'the dataDir of a stopped server')
     .option('--data-log-dir <dir>', 'the dataLogDir, when it is another directory')
     .option('--fix', 'delete temporary files left by interrupted writes; loses no data')
@@ -52,7 +54,7 @@ export function registerDoctor(program: Command, context: Context): void {
         throw new UsageError('--config and --data-dir cannot be combined: run corral doctor once with each');
       if (options.restoreVote === true && dataDir === undefined)
         throw new UsageError('--restore-vote needs --data-dir with the dataDir of a stopped server');
-      if (config !== undefined) return reviewAndPrint(config, outputOf(options, command), context);
+      if (config !== undefined) return reviewAndPrint(config, options, outputOf(options, command), context);
       if (dataDir !== undefined) return doctor({ ...options, dataDir }, outputOf(options, command), context);
       const needy = options.repair === true ? '--repair' : options.fix === true ? '--fix' : undefined;
       if (needy !== undefined) throw new UsageError(`${needy} needs --data-dir with the dataDir of a stopped server`);
@@ -104,8 +106,13 @@ const noneServing = 'no server serves clients: start those that are down; a majo
 
 const words = { ok: 'ok     ', note: 'note   ', problem: 'PROBLEM' } as const;
 
-async function reviewAndPrint(file: string, output: OutputFormat, context: Context): Promise<void> {
-  const found = await reviewFile(file, context);
+async function reviewAndPrint(
+  file: string,
+  options: DoctorOptions,
+  output: OutputFormat,
+  context: Context,
+): Promise<void> {
+  const found = await reviewFile(file, options, context);
   const text = (): string => lines(found.map((one) => `${words[one.level]}  ${one.text}`));
   await report(context, output, { value: found, rows: found, text });
   failOn(found);

@@ -17,6 +17,7 @@ import type { InitOptions } from './plan.ts';
 interface InitFlags extends Omit<InitOptions, 'ensemble'> {
   readonly ensemble?: string;
   readonly from?: string;
+  readonly runStartFiles?: boolean;
   readonly jvmFlags?: string;
   readonly dir: string;
   readonly force?: boolean;
@@ -58,6 +59,12 @@ export function registerInit(program: Command, context: Context): void {
       ),
     )
     .addOption(
+      new Option(
+        '--run-start-files',
+        "with --from: execute ZooKeeper's start files, such as java.env, in bash",
+      ).conflicts([...ofEnsembles, 'jvmFlags']),
+    )
+    .addOption(
       new Option('--jvm-flags <text>', "with --from: Java's -D arguments, if they cannot be found").conflicts(
         ofEnsembles,
       ),
@@ -75,7 +82,7 @@ export function registerInit(program: Command, context: Context): void {
 async function takeOver(file: string, flags: InitFlags, command: Command, context: Context): Promise<void> {
   const { examineHost } = await import('./zookeeper-host.ts');
   const { hostFiles, secretFile, summary } = await import('./takeover-files.ts');
-  const host = await examineHost(file, flags.jvmFlags);
+  const host = await examineHost(file, flags, context.env);
   const files = hostFiles(host);
   if (flags.force !== true) refuseToOverwrite(flags.dir, [...files.keys()]);
   await writeFiles(flags.dir, files, (name) => name === secretFile);

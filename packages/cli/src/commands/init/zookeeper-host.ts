@@ -1,15 +1,16 @@
 // Inspects the local ZooKeeper installation, read-only, and checks that Corral can run with its configuration.
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { ConfigError, loadConfig, lookUpOwnHost, reviewConfig, reviewLines, reviewSetting } from '@corral/server';
 import type { LoadedConfig } from '@corral/server';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { changedDefaults } from '../migrate/defaults.ts';
-import { decodeFile } from '../../lib/user-input.ts';
-import { processesOf, scriptsOf, wordsOf } from './java-options.ts';
-import type { Java } from './java-options.ts';
+import { accountIn, inspectAdvice, inspectInstallation, ownerOf } from '../../installation/inspect.ts';
+import type { InspectOptions } from '../../installation/inspect.ts';
+import { serverEnv } from '../../installation/installation.ts';
+import type { Env } from '../../lib/context.ts';
 
 export interface Host {
   readonly configFile: string;
@@ -35,24 +36,21 @@ const notSeen =
  * Inspects the local ZooKeeper installation; throws ProblemsFound if Corral cannot replace it. If `jvmFlags` is given,
  * ZooKeeper's JVM arguments are not auto-detected.
  */
-export async function examineHost(file: string, jvmFlags: string | undefined): Promise<Host> {
+export async function examineHost(file: string, options: InspectOptions, { PATH, HOME, USER }: Env): Promise<Host> {
   const configFile = resolve(file);
   if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
-  const text = decodeFile(configFile, readFileSync(configFile), 'latin1');
-  const dataDir = reviewLines(text)?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
-  // Trust only a process of the data's owner. Another user could fake one to inject a superuser.
-  const running = processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDir))?.uid);
-  const cwd = running?.cwd ?? '/';
-  const java: Java =
-    jvmFlags === undefined
-      ? (running ?? scriptsOf(configFile))
-      : { source: '--jvm-flags', flags: wordsOf(jvmFlags), doubts: [] };
-  const advice = "Run this as root while ZooKeeper runs, or give Java's -D arguments with --jvm-flags";
-  refuse(java.doubts.length === 0 ? [] : [...java.doubts, `No script is ever executed. ${advice}`]);
-  const flags = java.flags.filter((flag) => flag.startsWith('-D'));
+  const env = options.runStartFiles === true ? { PATH, HOME, USER } : {};
+  const java = await inspectInstallation(configFile, { env, cwd: '/' }, options);
+  const { cwd, unread } = java;
+  refuse(
+    java.doubts.length === 0 ? [] : [...java.doubts, `${inspectAdvice}. Or give Java's -D arguments with --jvm-flags`],
+  );
+  const words = java.applied.map(({ text }) => text);
+  if (java.env['ZOO_DATADIR_AUTOCREATE_DISABLE']) words.unshift('-Dzookeeper.datadir.autocreate=false');
+  const flags = words.filter((flag) => flag.startsWith('-D'));
   const inputWith = (some: readonly string[]) => ({
     argv: [configFile],
-    env: { SERVER_JVMFLAGS: some.map((flag) => flag.replaceAll(/\s/g, '_')).join(' ') },
+    env: serverEnv({ env: {}, applied: some.map((text) => ({ text, where: java.source })), unread }),
     cwd,
   });
   const inJaas = namedByJaas(inputWith(flags));
@@ -72,12 +70,12 @@ export async function examineHost(file: string, jvmFlags: string | undefined): P
   const { loaded, notes } = load(inputWith(properties));
   const owner = ownerOf(loaded.config.dataDir)!;
   const set = (reviewLines(loaded.initialText) ?? []).concat(used).map(({ key }) => key);
-  const machine = java.flags.filter((flag) => flag.startsWith('-X')).map((flag) => flag.split('=')[0]);
+  const machine = words.filter((flag) => flag.startsWith('-X')).map((flag) => flag.split('=')[0]);
   const [user, group] = [nameIn('/etc/passwd', owner.uid), nameIn('/etc/group', owner.gid)];
   const program = [process.execPath, ...(isSea() ? [] : [process.argv[1]])];
   const changes = [
     `the server is ${program.join(' ')}, which ${user} must be able to run`,
-    ...(running === undefined && jvmFlags === undefined ? [notSeen] : []),
+    ...(!java.isRunning && options.jvmFlags === undefined ? [notSeen] : []),
     ...notes,
     ...all.filter(({ level }) => level === 'note').map(({ key, reason }) => `-D${key} is left out: ${reason}`),
     ...(machine.length === 0 ? [] : [`Corral needs none of these options of Java: ${machine.join(' ')}`]),
@@ -126,14 +124,4 @@ function refuse(problems: readonly string[]): void {
     throw new ProblemsFound(['Corral cannot take over yet, and nothing was written:', ...problems].join('\n  '));
 }
 
-/** The owner of ZooKeeper's data. Prefers that of version-2, since dataDir may be a mount point owned by root. */
-const ownerOf = (dataDir: string) =>
-  [join(dataDir, 'version-2'), dataDir]
-    .filter(existsSync)
-    .map((dir) => statSync(dir))
-    .at(0);
-
-function nameIn(file: string, id: number): string {
-  const rows = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  return rows.map((row) => row.split(':')).find((row) => row[2] === String(id))?.[0] ?? String(id);
-}
+const nameIn = (file: string, id: number): string => accountIn(file, id)?.[0] ?? String(id);

@@ -25,7 +25,8 @@ export function registerMigrate(program: Command, context: Context): void {
   );
   verb('check', 'succeed only if the next member may be stopped now, or if all are migrated and healthy')
     .argument('[id]', 'fail unless this member is the next one to migrate')
-    .option('--config <file>', 'also check the zoo.cfg of this machine and its files; -D properties come from JVMFLAGS')
+    .option('--config <file>', 'also check the zoo.cfg of this machine and its files')
+    .option('--run-start-files', "with --config: execute ZooKeeper's start files, such as java.env, in bash")
     .option('--wait <time>', 'wait up to this long for the step to become safe: 30s, 5m')
     .action(async (id: string | undefined, _: unknown, command: Command) =>
       (await load()).check(id, command.optsWithGlobals<Options>(), context),

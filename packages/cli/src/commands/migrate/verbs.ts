@@ -19,6 +19,7 @@ export interface Options extends GlobalOptions {
   readonly back?: boolean;
   readonly expireSessions?: boolean;
   readonly admin?: string;
+  readonly runStartFiles?: boolean;
   readonly config?: string;
   readonly wait?: string;
 }
@@ -72,7 +73,7 @@ export async function check(member: string | undefined, options: Options, contex
   if (member !== undefined && !/^\d{1,15}$/.test(member)) throw new UsageError(`"${member}" is not the id of a member`);
   const id = member === undefined ? null : Number(member);
   const goal = goalOf(options);
-  if (options.config !== undefined) await checkFile(options.config, context);
+  if (options.config !== undefined) await checkFile(options.config, options, context);
   const deadline = performance.now() + (options.wait === undefined ? 0 : parseDuration(options.wait));
   for (let printed = ''; ; await sleep(pollMs)) {
     const facts = await requireEnsemble(goal, options, context);
@@ -90,8 +91,8 @@ export async function check(member: string | undefined, options: Options, contex
 }
 
 /** Checks this machine's zoo.cfg. Runs once, even with --wait, because waiting cannot fix a file. */
-async function checkFile(file: string, context: Context): Promise<void> {
-  const found = await reviewFile(file, context);
+async function checkFile(file: string, options: Options, context: Context): Promise<void> {
+  const found = await reviewFile(file, options, context);
   const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
   context.stderr.write(lines(texts('note').map((text) => `note: ${text}`)));
   if (texts('problem').length > 0)

@@ -43,7 +43,9 @@ export function registerHealth(program: Command, context: Context): void {
   examples(command, 'health', 'health /etc/corral/zoo.cfg --wait 2m', 'health --live');
 }
 
-async function configOf(file: string | undefined, { env }: Context): Promise<Config> {
+async function configOf(file: string | undefined, context: Context): Promise<Config> {
+  const { plainServerEnv } = await import('../../installation/plain-server.ts');
+  const env = file === undefined ? await plainServerEnv(file, { env: context.env, cwd: process.cwd() }) : context.env;
   const { ConfigError, loadConfig } = await import('@corral/server');
   try {
     return loadConfig({ argv: file === undefined ? [] : [file], env, cwd: process.cwd() }).config;

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfigError, dataDirHolder, loadConfig } from '@corral/server';
 import type { Config, LoadedConfig } from '@corral/server';
 import { isAlive, requestStop } from '@corral/server/platform';
+import { processesOf } from '../../installation/java-process.ts';
 import type { Context } from '../../lib/context.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { version } from '../../lib/version.ts';
@@ -23,7 +24,9 @@ export interface Service {
   /** The command line that runs corral: node and the script's path, or the single executable. */
   readonly command: readonly string[];
   readonly cwd: string;
-  readonly context: Pick<Context, 'env' | 'stdout' | 'stderr'>;
+  readonly context: Pick<Context, 'env' | 'stdout' | 'stderr' | 'script' | 'enter'>;
+  /** The command for `print-cmd`, if `corral server` would miss the start files. */
+  readonly foreground?: readonly string[];
 }
 
 const pollMs = 100;
@@ -35,7 +38,8 @@ const queryMs = 3000;
 export async function runVerb(verb: Exclude<Verb, 'start-foreground'>, service: Service): Promise<number> {
   const { argv, command, cwd, context } = service;
   if (verb === 'version') return print(context, `Corral, version ${version}`);
-  if (verb === 'print-cmd') return print(context, [...command, 'server', ...argv].map(shellQuote).join(' '));
+  if (verb === 'print-cmd')
+    return print(context, (service.foreground ?? [...command, 'server', ...argv]).map(shellQuote).join(' '));
   let loaded: LoadedConfig;
   try {
     loaded = loadConfig({ argv, env: context.env, cwd });
@@ -47,10 +51,10 @@ export async function runVerb(verb: Exclude<Verb, 'start-foreground'>, service: 
   context.stderr.write(`Using config: ${loaded.configFile ?? 'defaults'}\n`);
   if (verb === 'status') return status(loaded.config, context);
   if (verb !== 'start') {
-    const code = await stop(loaded.config, service);
+    const code = await stop(loaded, service);
     if (verb === 'stop' || code !== exitCodes.ok) return code;
   }
-  return start(loaded.config, service);
+  return start(loaded, service);
 }
 
 function print({ stdout }: Service['context'], text: string): number {
@@ -62,15 +66,20 @@ const pidFileOf = ({ dataDir }: Config, { cwd, context }: Service): string =>
   context.env['ZOOPIDFILE'] ?? join(resolve(cwd, dataDir), 'zookeeper_server.pid');
 
 /** The process that holds the data directory: 'unnamed' if its pid is unknown, null if there is none. */
-type Running = { readonly pid: number } | 'unnamed' | null;
+type Running = { readonly pid: number; readonly isApache?: true } | 'unnamed' | null;
 
 /**
  * Trusts the directory lock over the pid file, which may be missing or stale. The pid file is used only where locks are
  * unsupported.
  */
-async function running(config: Config, service: Service): Promise<Running> {
+async function running({ config, configFile }: LoadedConfig, service: Service): Promise<Running> {
   const holder = await dataDirHolder(resolve(service.cwd, config.dataDir));
-  if (holder === null) return null;
+  if (holder === null) {
+    // Apache takes no lock, and may still run after its scripts were replaced.
+    const apache = configFile === undefined ? [] : processesOf(configFile);
+    const own = apache.find(({ pid }) => pid === readPid(pidFileOf(config, service)));
+    return own === undefined ? null : { pid: own.pid, isApache: true };
+  }
   if (holder?.pid !== undefined) return { pid: holder.pid };
   if (holder !== undefined) return 'unnamed';
   const file = pidFileOf(config, service);
@@ -78,10 +87,11 @@ async function running(config: Config, service: Service): Promise<Running> {
   return pid !== undefined && (await isServer(pid, file)) ? { pid } : null;
 }
 
-async function start(config: Config, service: Service): Promise<number> {
+async function start(loaded: LoadedConfig, service: Service): Promise<number> {
+  const { config } = loaded;
   const { argv, command, cwd, context } = service;
   context.stdout.write('Starting zookeeper ... ');
-  const found = await running(config, service);
+  const found = await running(loaded, service);
   if (found !== null) {
     context.stdout.write(`already running${found === 'unnamed' ? '' : ` as process ${found.pid}`}.\n`);
     return exitCodes.failed;
@@ -113,11 +123,12 @@ async function start(config: Config, service: Service): Promise<number> {
   return exitCodes.failed;
 }
 
-async function stop(config: Config, service: Service): Promise<number> {
+async function stop(loaded: LoadedConfig, service: Service): Promise<number> {
+  const { config } = loaded;
   const { context } = service;
   const file = pidFileOf(config, service);
   context.stdout.write('Stopping zookeeper ... ');
-  const found = await running(config, service);
+  const found = await running(loaded, service);
   if (found === null) {
     const old = readPid(file);
     const staleNote =
@@ -134,7 +145,7 @@ async function stop(config: Config, service: Service): Promise<number> {
     return exitCodes.failed;
   }
   const { pid } = found;
-  if (!(await isServer(pid))) {
+  if (found.isApache !== true && !(await isServer(pid))) {
     context.stdout.write('FAILED\n');
     context.stderr.write(`process ${pid} is a program with an embedded server on ${config.dataDir}: ${advice}\n`);
     return exitCodes.failed;

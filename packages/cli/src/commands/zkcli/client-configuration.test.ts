@@ -7,7 +7,7 @@ import { zkCli } from './start.ts';
 const secure = 'zookeeper.client.secure=true\n';
 const contextOf = (content: string | Buffer, env = {}): Context =>
   ({ env, readFile: () => Promise.resolve(Buffer.from(content)) }) as unknown as Context;
-const read = (content: string | Buffer) => clientTls('client.properties', contextOf(content));
+const read = (content: string | Buffer) => clientTls('client.properties', [], contextOf(content));
 
 it.each([
   'zookeeper.client.secure=True',
@@ -45,8 +45,11 @@ it('limits versions and cipher suites', async () => {
   });
 });
 
-it('reads CLIENT_JVMFLAGS, as zkCli.sh does', async () => {
-  expect(await clientTls(undefined, contextOf('', { CLIENT_JVMFLAGS: `-Xmx1g -D${secure}` }))).toBeDefined();
+it("reads system properties, but takes the server's key store for no request of TLS", async () => {
+  const withOption = (text: string, where: string) => clientTls(undefined, [{ text, where }], contextOf(''));
+  expect(await withOption(`-D${secure}`, 'JVMFLAGS')).toBeDefined();
+  expect(await withOption('-Dzookeeper.ssl.keyStore.location=k', 'JVMFLAGS')).toBeUndefined();
+  await expect(withOption('-Dzookeeper.ssl.keyStore.location=k', 'CLIENT_JVMFLAGS')).rejects.toThrow('suggests TLS');
 });
 
 it.each(['-client-configuration=file', '--context=prod', '--tls', `-D${secure.trim()}`])(

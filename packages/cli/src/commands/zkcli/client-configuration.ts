@@ -1,39 +1,58 @@
-// The TLS and Kerberos settings of a Java client: CLIENT_JVMFLAGS, then the file of -client-configuration.
+// The properties of a Java client: those of the installation, then the file of -client-configuration.
 
 import type { ConnectionOptions } from 'node:tls';
-import type { KerberosOptions } from '@corral/client/kerberos';
 import { EncodingError, decodeText } from '@corral/server/text';
 import { ShellError } from '@corral/shell';
+import { binDirOf } from '../../installation/files.ts';
+import { readInstallation } from '../../installation/installation.ts';
+import type { Installation } from '../../installation/installation.ts';
+import { propertiesOf } from '../../installation/java-options.ts';
 import type { Context } from '../../lib/context.ts';
+import { warn } from '../../lib/user-input.ts';
 
-export async function clientTls(path: string | undefined, context: Context): Promise<ConnectionOptions | undefined> {
-  const flags = [...(context.env['CLIENT_JVMFLAGS'] ?? '').matchAll(/-D(zookeeper\.(?:ssl|client)\.\S+)/g)];
-  if (path === undefined && flags.length === 0) return undefined;
-  const lines = flags.map(([, property]) => property.replaceAll('\\', '\\\\'));
+/** Evaluates the start files as zkCli.sh does, and adopts the environment that they leave. */
+export async function enterInstallation(
+  confDir: string | undefined,
+  args: readonly string[],
+  context: Context,
+): Promise<Installation> {
+  const { env, script } = context;
+  const binDir = binDirOf(script, env);
+  const found = await readInstallation({
+    role: 'client',
+    binDir,
+    confDir,
+    args,
+    env,
+    cwd: process.cwd(),
+    mayRun: true,
+  });
+  // After an error in bash, such as a file that only the server may read, Apache's shell lacks the same settings.
+  if (found.output === undefined && found.doubts.length > 0) throw new ShellError(found.doubts.join('\n'));
+  if (found.output) context.stderr.write(found.output);
+  for (const doubt of found.doubts) warn(context, doubt);
+  context.enter?.(found);
+  return found;
+}
+
+export async function clientTls(
+  path: string | undefined,
+  options: Installation['applied'],
+  context: Context,
+): Promise<ConnectionOptions | undefined> {
+  const all = options.filter(({ text }) => /^-Dzookeeper\.(ssl|client)\./.test(text));
+  if (path === undefined && all.length === 0) return undefined;
   const { ConfigError, javaClientTls } = await import('@corral/server');
   try {
-    if (path !== undefined) lines.push(decodeText(path, await context.readFile(path), 'latin1'));
-    return javaClientTls(lines.join('\n'));
+    const file = path === undefined ? '' : decodeText(path, await context.readFile(path), 'latin1');
+    // The other variables also configure the server, so their key stores do not suggest that this client wants TLS.
+    const isDecided = propertiesOf(all).has('zookeeper.client.secure') || /^\s*zookeeper\.client\.secure/m.test(file);
+    const used = all.filter(({ where }) => isDecided || where.startsWith('CLIENT_JVMFLAGS'));
+    return javaClientTls([...used.map(({ text }) => text.slice(2).replaceAll('\\', '\\\\')), file].join('\n'));
   } catch (error) {
     if (error instanceof EncodingError) throw new ShellError(error.message);
     if (!(error instanceof ConfigError)) throw error;
-    const where = [...(flags.length > 0 ? ['CLIENT_JVMFLAGS'] : []), ...(path === undefined ? [] : [path])].join(', ');
+    const where = [...new Set(all.map((option) => option.where)), ...(path === undefined ? [] : [path])].join(', ');
     throw new ShellError(error.problems.map((problem) => `${where}: ${problem.replace(/^-D\S+ /, '')}`).join('\n'));
-  }
-}
-
-/** As in zkCli, an unusable JAAS file causes a warning, and the shell continues without a login. */
-export async function clientKerberos(path: string | undefined, context: Context): Promise<KerberosOptions | undefined> {
-  const flags = `${context.env['CLIENT_JVMFLAGS'] ?? ''} ${context.env['JVMFLAGS'] ?? ''}`;
-  if (!flags.includes('-Djava.security.auth.login.config=')) return undefined;
-  const lines = [...flags.matchAll(/-D(\S+)/g)].map(([, property]) => property.replaceAll('\\', '\\\\'));
-  if (path !== undefined) lines.push(decodeText(path, await context.readFile(path), 'latin1'));
-  const { ConfigError, javaClientKerberos } = await import('@corral/server');
-  try {
-    return javaClientKerberos(lines.join('\n'));
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    context.stderr.write(`continuing without a JAAS login: ${error.problems.join('; ')}\n`);
-    return undefined;
   }
 }

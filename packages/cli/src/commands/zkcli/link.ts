@@ -9,15 +9,16 @@ import { saslOption } from '../../connection/sasl.ts';
 import type { Target } from '../../connection/target.ts';
 import { frameLimits, reconnectsMax } from '../../connection/with-client.ts';
 import { ownName } from '../../connection/own-name.ts';
+import type { JaasLogin } from './jaas-login.ts';
 
 export interface LinkOptions {
   readonly server: string;
   readonly sessionTimeout: number;
   readonly readOnly: boolean;
   readonly tls: ClientOptions['tls'];
-  /** The Kerberos login from the JAAS file, used for every server that the shell connects to. */
-  readonly kerberos?: Target['kerberos'];
-  /** Reports why a Kerberos login has failed; zkCli's events have no place for a reason. */
+  /** The login from the JAAS file, used for every server that the shell connects to. */
+  readonly jaas?: JaasLogin;
+  /** Reports why a SASL login has failed; zkCli's events have no place for a reason. */
   readonly warn?: (message: string) => void;
   /** The saved connection (`corral context`). Its credentials are never sent to other servers named in `connect`. */
   readonly saved?: Target | undefined;
@@ -64,6 +65,10 @@ export class ClientLink implements Link {
     this.server = options.server;
     this.#announce = announce;
     const saved = options.saved?.server === options.server ? options.saved : undefined;
+    const own = saslOption(saved ?? {}).sasl;
+    const jaas = own === undefined ? options.jaas : undefined;
+    const sasl = own ?? jaas?.sasl;
+    if (jaas?.hasFailed === true) queueMicrotask(() => announce('AuthFailed', 'None', null, noZxid));
     this.client = createClient(options.server, {
       name: options.saved?.name ?? ownName({}),
       sessionTimeout: options.sessionTimeout,
@@ -78,10 +83,13 @@ export class ClientLink implements Link {
       },
       ...(options.tls === undefined ? {} : { tls: options.tls }),
       ...(saved && { auth: saved.auth }),
-      ...saslOption({ sasl: saved?.sasl, kerberos: saved?.kerberos ?? options.kerberos }),
+      ...(sasl && { sasl }),
     });
     this.client.on('state', (state, cause) => this.#stateChanged(state, cause));
-    if ((saved?.kerberos ?? options.kerberos) === undefined) return;
+    if ((saved?.kerberos ?? jaas?.sasl) === undefined) return;
+    this.client.on('state', (state) => {
+      if (state === 'connected' && jaas !== undefined) announce('SaslAuthenticated', 'None', null, noZxid);
+    });
     let reported: string | undefined;
     const report = (cause: Error | null): void => {
       if (cause !== null && cause.message !== reported) options.warn?.((reported = cause.message));

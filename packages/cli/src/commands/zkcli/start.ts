@@ -1,11 +1,13 @@
 // corral cli, also installed as zkCli: runs the command in its arguments, or reads commands from a terminal or stdin.
 
+import { statSync } from 'node:fs';
 import { Shell, ShellError, helpLines } from '@corral/shell';
 import type { Context } from '../../lib/context.ts';
 import { linesOf } from '../../lib/lines.ts';
 import { resolveTarget } from '../../connection/target.ts';
 import { version } from '../../lib/version.ts';
-import { clientKerberos, clientTls } from './client-configuration.ts';
+import { clientTls, enterInstallation } from './client-configuration.ts';
+import { jaasLogin } from './jaas-login.ts';
 import { ClientLink } from './link.ts';
 import type { LinkOptions } from './link.ts';
 
@@ -47,11 +49,15 @@ export async function zkCli(argv: readonly string[], context: Context): Promise<
     return shell.exitCode;
   } finally {
     await shell.close();
+    start.link.jaas?.close?.();
   }
 }
 
 /** Parses the options up to the first other word, which starts the command. */
-async function readStart(argv: readonly string[], context: Context): Promise<Start> {
+async function readStart(words: readonly string[], context: Context): Promise<Start> {
+  const [confDir, argv] = words[0] === '--config' && words.length > 1 ? [words[1], words.slice(2)] : [undefined, words];
+  if (confDir !== undefined && statSync(confDir, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new ShellError(`--config ${confDir}: expected a directory; for a file, use -client-configuration`);
   let { sessionTimeout } = defaults;
   let server: string | undefined;
   let name: string | undefined;
@@ -75,11 +81,12 @@ async function readStart(argv: readonly string[], context: Context): Promise<Sta
       throw new ShellError(`unknown option ${option.split('=')[0]}; use -client-configuration FILE or --context NAME`);
   }
   const saved = await resolveTarget({ server, context: name, auth: [] }, context, defaults.server);
-  const tls = file === undefined && saved.tls !== undefined ? undefined : await clientTls(file, context);
-  const kerberos = await clientKerberos(file, context);
+  const java = await enterInstallation(confDir, argv, context);
+  const tls = file === undefined && saved.tls !== undefined ? undefined : await clientTls(file, java.applied, context);
+  const jaas = await jaasLogin(file, java, context);
   const warn = (message: string): void => void context.stderr.write(`${message}\n`);
   return {
-    link: { server: saved.server, sessionTimeout, readOnly, tls: tls ?? saved.tls, saved, kerberos, warn },
+    link: { server: saved.server, sessionTimeout, readOnly, tls: tls ?? saved.tls, saved, jaas, warn },
     wait,
     command: argv.slice(at),
   };

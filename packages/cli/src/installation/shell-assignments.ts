@@ -20,7 +20,11 @@ const valueLengthMax = 1 << 16;
  * Adds the script's assignments to `variables`. Returns the numbers of unsupported lines, which might change any
  * variable.
  */
-export function readAssignments(script: string, variables: Map<string, string>): number[] {
+export function readAssignments(
+  script: string,
+  variables: Map<string, string>,
+  exported = new Set<string>(),
+): number[] {
   const unread = new Set<number>();
   let words: string[] = [];
   let line = 1;
@@ -28,6 +32,7 @@ export function readAssignments(script: string, variables: Map<string, string>):
     if (word !== undefined) words.push(word);
     else if (other === '\n' || other === ';') {
       if (!assign(words, variables)) unread.add(line);
+      if (words[0] === 'export') for (const one of words.slice(1)) exported.add(one.split('=')[0]);
       words = [];
     } else if (other !== undefined) unread.add(line);
     line += text!.split('\n').length - 1;

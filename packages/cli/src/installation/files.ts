@@ -1,0 +1,71 @@
+// Locates and reads the small text files of a ZooKeeper installation.
+
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, delimiter, dirname, join, resolve } from 'node:path';
+import type { Env } from '../lib/context.ts';
+import { UsageError, fileProblem } from '../lib/exit-codes.ts';
+import { decodeFile } from '../lib/user-input.ts';
+
+const bytesMax = 1 << 16;
+
+/** The text with LF line ends. An unusable file counts as empty, and is added to `doubts`. */
+export function textOf(file: string, doubts: string[] = []): string {
+  try {
+    const stat = statSync(file);
+    if (!stat.isFile() || stat.size > bytesMax) throw new UsageError(`${file} is not a file of at most 64 KiB`);
+    return decodeFile(file, readFileSync(file), 'mark').replaceAll('\r\n', '\n');
+  } catch (error) {
+    doubts.push(fileProblem(error) ?? (error as Error).message);
+    return '';
+  }
+}
+
+/** The lines of a script, with comments and messages blanked. */
+export const codeOf = (file: string, doubts?: string[]): string[] =>
+  textOf(file, doubts)
+    .split('\n')
+    .map((line) => line.replace(/(^|\s)#.*|^\s*(echo|rem)\s.*/i, '').trim());
+
+export const physical = (path: string): string => (existsSync(path) ? realpathSync.native(path) : path);
+
+/** Like `resolve`, but `link/..` is the parent of the link's target, as for the kernel. */
+export const locate = (...paths: string[]): string =>
+  paths.reduce((dir, path) =>
+    path.split(/(?<=^|\/)(\.\.)(?:\/+|$)/).reduce((at, part) => resolve(part === '..' ? physical(at) : at, part), dir),
+  );
+
+/** The start files that zkEnv.sh reads, in its order. */
+export const startFilesIn = (confDir: string): string[] =>
+  ['zookeeper-env.sh', 'java.env'].map((name) => join(confDir, name)).filter(existsSync);
+
+/** The start files of Debian's service. */
+export function debianFilesIn(confDir: string): string[] {
+  const files = [join(confDir, 'environment'), join(confDir, '../../default/zookeeper')];
+  return existsSync(files[0]) ? files.filter(existsSync) : [];
+}
+
+export const zkEnvOf = (binDir: string): string | undefined =>
+  ['../libexec/zkEnv.sh', 'zkEnv.sh'].map((name) => join(physical(binDir), name)).find(existsSync);
+
+/** The directory of the link that was called. The single executable learns only its name if PATH supplied it. */
+export function binDirOf(script: string | undefined, env: Env): string | undefined {
+  if (script === undefined) return undefined;
+  const dirs = basename(script) === script ? (env['PATH'] ?? '').split(delimiter) : [dirname(script)];
+  return dirs.map((dir) => resolve(dir)).find((dir) => existsSync(join(dir, basename(script))));
+}
+
+const imageDirs = (env: Env): string[] =>
+  env['ZOO_CONF_DIR'] ? ['/opt/bitnami/zookeeper/conf', env['ZOO_CONF_DIR']] : [];
+
+/** True for a zoo.cfg that the server finds by itself. Only then does it apply ZOO_MY_ID. */
+export const isImageConfig = (file: string | undefined, env: Env): boolean =>
+  imageDirs(env).some((dir) => resolve(dir, 'zoo.cfg') === file);
+
+/** The configuration directory if neither `--config` nor ZOOCFGDIR names one. */
+export function defaultConfDir(binDir: string | undefined, env: Env): string | undefined {
+  const own = binDir === undefined ? [] : ['../conf', '../etc/zookeeper'].map((dir) => join(physical(binDir), dir));
+  const image = imageDirs(env);
+  const ownDir = own.find(existsSync);
+  if (image.length === 0 || (ownDir !== undefined && existsSync(join(ownDir, 'zoo.cfg')))) return ownDir ?? own.at(0);
+  return startFilesIn(image[0]).length > 0 ? image[0] : image[1];
+}

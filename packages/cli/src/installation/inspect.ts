@@ -1,0 +1,76 @@
+// Finds the settings that belong to a zoo.cfg, for commands that start no server.
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { reviewLines } from '@corral/server';
+import type { ProcessState } from '../lib/context.ts';
+import { textOf } from './files.ts';
+import { readInstallation, withOptions } from './installation.ts';
+import type { Installation } from './installation.ts';
+import { splitFlags } from './java-options.ts';
+import { processesOf } from './java-process.ts';
+
+export interface InspectOptions {
+  /** Replaces all other sources. */
+  readonly jvmFlags?: string | undefined;
+  readonly runStartFiles?: boolean | undefined;
+}
+
+export interface Inspected extends Installation {
+  /** The origin of the options, for display. */
+  readonly source: string;
+  readonly isRunning: boolean;
+}
+
+export const inspectAdvice =
+  "Run this as root while ZooKeeper runs, or as ZooKeeper's user with --run-start-files, which executes them";
+
+/** Prefers a running ZooKeeper to the start files. Flags in `own.env` add to either. */
+export async function inspectInstallation(
+  configFile: string,
+  own: ProcessState,
+  options: InspectOptions,
+): Promise<Inspected> {
+  const dataDir = reviewLines(textOf(configFile))?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
+  // Trust only a process of the data's owner. Another user could fake one to inject a superuser.
+  const running = processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDir))?.uid);
+  const state = { env: own.env, cwd: running?.cwd ?? own.cwd, variables: {}, files: [], doubts: [] };
+  const home = accountIn('/etc/passwd', ownerOf(resolve(state.cwd, dataDir))?.uid)?.[5];
+  if (options.jvmFlags !== undefined) {
+    const source = '--jvm-flags';
+    return { ...(await withOptions(state, splitFlags(options.jvmFlags, source))), source, isRunning: false };
+  }
+  if (running !== undefined && options.runStartFiles !== true) {
+    const source = `the running ZooKeeper (process ${running.pid})`;
+    const flags = running.flags.map((text) => ({ text, where: source }));
+    const added = ['SERVER_JVMFLAGS', 'JVMFLAGS'].flatMap((name) => splitFlags(own.env[name], name));
+    const found = await withOptions({ ...state, env: { ...own.env, ...running.env } }, [...flags, ...added], home);
+    return { ...found, source, isRunning: true };
+  }
+  const confDir = dirname(configFile);
+  const prefix = /^(.*?)[\\/](etc[\\/]zookeeper|conf[^\\/]*)$/.exec(confDir)?.[1];
+  const binDir = prefix ? join(prefix, 'bin') : undefined;
+  const found = await readInstallation({
+    ...state,
+    role: 'service',
+    confDir,
+    binDir,
+    home,
+    args: ['start'],
+    mayRun: options.runStartFiles === true,
+  });
+  return { ...found, source: found.files.join(', ') || `nowhere: ${confDir} has no start files`, isRunning: false };
+}
+
+/** The fields of a user in /etc/passwd, or of a group in /etc/group. */
+export function accountIn(file: string, id: number | undefined): string[] | undefined {
+  const rows = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+  return rows.map((row) => row.split(':')).find((row) => row[2] === String(id));
+}
+
+/** The owner of ZooKeeper's data. Prefers that of version-2, since dataDir may be a mount point owned by root. */
+export const ownerOf = (dataDir: string): { readonly uid: number; readonly gid: number } | undefined =>
+  [join(dataDir, 'version-2'), dataDir]
+    .filter(existsSync)
+    .map((dir) => statSync(dir))
+    .at(0);

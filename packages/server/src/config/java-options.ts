@@ -1,0 +1,71 @@
+// The system properties in a JVM's options. The CLI collects those of a whole installation, and passes them in a
+// variable, so that they also reach a background server without appearing on its command line.
+
+import type { IgnoredSetting } from './draft.ts';
+import type { RawEntry } from './raw-entry.ts';
+
+/** One argument of `java`, and its source for messages. */
+export interface JavaOption {
+  readonly text: string;
+  readonly where: string;
+}
+
+/** The JSON in the variable CORRAL_JAVA_OPTIONS. */
+export interface JavaOptions {
+  /** Lowest precedence first. They replace SERVER_JVMFLAGS and JVMFLAGS. */
+  readonly applied: readonly JavaOption[];
+  /** Options in places that this start does not read. Each place is logged, and a lost protection fails startup. */
+  readonly unread: readonly JavaOption[];
+}
+
+interface Input {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly readFile: (path: string) => string | undefined;
+}
+
+export function propertyArgument(argument: string): RawEntry {
+  const equals = argument.indexOf('=');
+  const key = equals < 0 ? argument.slice(2) : argument.slice(2, equals);
+  return { naming: 'argument', key, value: equals < 0 ? '' : argument.slice(equals + 1).trim(), where: `-D${key}` };
+}
+
+const entriesOf = (options: readonly JavaOption[]): RawEntry[] =>
+  options
+    .filter(({ text }) => text.startsWith('-D'))
+    .map(({ text, where }) => ({ ...propertyArgument(text), naming: 'property', where }));
+
+const placesOf = (options: readonly JavaOption[]): Set<string> =>
+  new Set(options.map(({ where }) => where.replace(' (environment)', '')));
+
+/** The configuration file takes precedence over these entries, as in Apache, where it is read later. */
+export function javaEntries(
+  input: Input,
+  problems: string[],
+  ignored: IgnoredSetting[],
+): Record<keyof JavaOptions, RawEntry[]> {
+  const { applied = flagVariables(input, problems), unread = [] } = JSON.parse(
+    input.env['CORRAL_JAVA_OPTIONS'] || '{}',
+  ) as Partial<JavaOptions>;
+  for (const key of placesOf(applied.filter(({ text }) => !text.startsWith('-D'))))
+    ignored.push({ key, reason: 'JVM arguments other than -D have no effect' });
+  for (const { text } of applied)
+    if (text.startsWith('-javaagent:')) ignored.push({ key: text.split('=')[0], reason: 'Corral runs no Java agents' });
+  for (const key of placesOf(unread))
+    ignored.push({ key, reason: 'this way of starting does not read it; pass its properties in SERVER_JVMFLAGS' });
+  const entries = entriesOf(applied);
+  const noCreate = 'ZOO_DATADIR_AUTOCREATE_DISABLE';
+  if ((input.env[noCreate] ?? '') !== '')
+    entries.unshift({ naming: 'row', key: 'dataDirAutocreate', value: 'false', where: `${noCreate} (environment)` });
+  return { applied: entries, unread: entriesOf(unread) };
+}
+
+/** In the order of zkServer.sh. As in Bitnami's image, JVMFLAGS_FILE replaces JVMFLAGS. */
+function flagVariables({ env, readFile }: Input, problems: string[]): JavaOption[] {
+  const file = env['JVMFLAGS_FILE'];
+  const JVMFLAGS = file ? readFile(file) : env['JVMFLAGS'];
+  if (file && JVMFLAGS === undefined)
+    problems.push(`JVMFLAGS_FILE=${file}: there is no such file; mount it, or set JVMFLAGS`);
+  return Object.entries({ SERVER_JVMFLAGS: env['SERVER_JVMFLAGS'], JVMFLAGS }).flatMap(([name, flags]) =>
+    (flags?.match(/\S+/g) ?? []).map((text) => ({ text, where: `${name} (environment)` })),
+  );
+}

@@ -1,0 +1,124 @@
+// How zkServer, corral server and doctor treat start files. tests/compat/installations compares them with Apache.
+
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { loadConfig } from '@corral/server';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { reviewFile } from '../../../../packages/cli/src/commands/doctor/configuration.ts';
+import { resolveZkServer } from '../../../../packages/cli/src/commands/server/zk-server.ts';
+import { plainServerEnv } from '../../../../packages/cli/src/installation/plain-server.ts';
+import type { Context } from '../../../../packages/cli/src/lib/context.ts';
+
+let cwd = '';
+const put = (name: string, text: string | Buffer): void => writeFileSync(join(cwd, name), text);
+const flag = '-Dzookeeper.audit.enable=true';
+const plain = `SERVER_JVMFLAGS="${flag}"`;
+const conditional = `if true; then ${plain}; fi`;
+const { PATH } = process.env;
+
+beforeEach(() => {
+  cwd = realpathSync(mkdtempSync(join(tmpdir(), 'corral start-')));
+  for (const dir of ['bin', 'conf']) mkdirSync(join(cwd, dir));
+  put('bin/zkServer.sh', '');
+  put('conf/zoo.cfg', `dataDir=${cwd}/kept\nclientPort=1\n`);
+});
+afterEach(() => rmSync(cwd, { recursive: true }));
+
+async function zkServer(line = 'start', env = {}) {
+  const sink = { write: () => true };
+  const context = { env: { PATH, ...env }, stdout: sink, stderr: sink, script: join(cwd, 'bin/zkServer.sh') };
+  const service = (await resolveZkServer({ argv: line.split(' '), command: [], cwd, context }))!;
+  return loadConfig({ argv: service.argv.slice(1), env: service.context.env, cwd: service.cwd }).config;
+}
+
+const server = async (env = {}, ...argv: string[]) =>
+  loadConfig({ argv, env: await plainServerEnv(argv.at(0), { env, cwd }), cwd });
+
+test.each(['start', 'start zoo.cfg', 'start conf/zoo.cfg', 'start --admin-port 2', 'start -DsnapCount=9 conf/zoo.cfg'])(
+  'zkServer %s finds the data',
+  async (line) => expect((await zkServer(line)).dataDir).toBe(join(cwd, 'kept')),
+);
+
+test('".." after a link leads to the same files as for Java, or to an error', async () => {
+  for (const dir of ['a', 'kept/version-2']) mkdirSync(join(cwd, dir), { recursive: true });
+  symlinkSync('../bin', join(cwd, 'a/link'));
+  expect((await zkServer('--config a/link/../conf start')).dataDir).toBe(join(cwd, 'kept'));
+  await expect(zkServer('start --data-dir a/link/../kept')).rejects.toThrow('symbolic link');
+});
+
+test('without a zoo.cfg, zkServer starts only on a named data directory', async () => {
+  rmSync(join(cwd, 'conf'), { recursive: true });
+  await expect(zkServer()).rejects.toThrow('conf/zoo.cfg: there is no such file');
+  expect((await zkServer('start --data-dir /x')).dataDir).toBe('/x');
+  expect((await zkServer('start', { ZOO_CONF_DIR: cwd, ZOO_DATA_DIR: '/x' })).dataDir).toBe('/x');
+});
+
+test.each([
+  conditional,
+  `set -euo pipefail; IFS=:; ${plain}`,
+  `exec >/dev/null 2>&1; PATH=; ${plain}`,
+  `sleep 1 &\n${plain}`,
+  `\uFEFF${plain}`,
+  `A=true\r\n\r\nJVMFLAGS="-Xmx1g \\\r\n -Dzookeeper.audit.enable=$A"\r\n`,
+  Buffer.from(`\uFEFF${plain}`, 'utf16le'),
+  Buffer.from(`# café\n${conditional}`, 'latin1'),
+])('start file %# is applied', async (text) => {
+  put('conf/java.env', text);
+  expect((await zkServer()).auditEnabled).toBe(true);
+});
+
+test.each([
+  [`fi; ${plain}`, 'java.env:1: syntax error'],
+  ['JVMFLAGS=-Xmx1g -Dpassword=hush', 'java.env:1: -Dpassword=…: command not found'],
+  [`${conditional}\r\n`, 'LF line ends'],
+  ['JVMFLAGS=@absent', 'further arguments'],
+  ['JVMFLAGS=-Djava.security.manager', 'security policy'],
+  [`JVMFLAGS='"${flag}"'`, 'a quoted word'],
+  [`JAVA_OPTS=${flag}`, 'JAVA_OPTS is not applied'],
+])('%j prevents a start, but no stop', async (text, reason) => {
+  put('conf/java.env', text);
+  await expect(zkServer()).rejects.toThrow(reason);
+  await zkServer('stop');
+});
+
+test.each([
+  ['exit 0', 'ended the shell'],
+  ['yes', '4 MiB'],
+])('a start file with %s is refused', async (text, reason) => {
+  put('conf/java.env', text);
+  await expect(zkServer()).rejects.toThrow(reason);
+});
+
+test('without bash and in the image, assignments are applied and commands refused', async () => {
+  const image = { ZOO_CONF_DIR: join(cwd, 'conf') };
+  for (const start of [() => zkServer('start', { PATH: cwd }), async () => (await server(image)).config]) {
+    put('conf/java.env', plain);
+    expect((await start()).auditEnabled).toBe(true);
+    put('conf/java.env', conditional);
+    await expect(start()).rejects.toThrow('java.env:1');
+  }
+});
+
+test('corral server names a start file, and does not lose its protection', async () => {
+  put('conf/java.env', conditional);
+  await expect(server({}, 'conf/zoo.cfg')).rejects.toThrow('java.env is not applied');
+  expect((await server({}, 'conf/zoo.cfg', flag)).ignored).toMatchObject([{ key: join(cwd, 'conf/java.env') }]);
+});
+
+test('the doctor reads start files, and runs them only on request', async () => {
+  const doctor = async (runStartFiles = false): Promise<string> => {
+    const found = await reviewFile(join(cwd, 'conf/zoo.cfg'), { runStartFiles }, {
+      env: { PATH },
+    } as unknown as Context);
+    return found.map(({ level, text }) => `${level} ${text}`).join('\n');
+  };
+  put('conf/java.env', plain);
+  expect(await doctor()).toMatch(/^ok .*java\.env\): audit\.enable=true/m);
+  put('conf/java.env', `touch '${cwd}/ran'; ${conditional}`);
+  expect(await doctor()).toMatch(/^problem .*java\.env:1/m);
+  expect(existsSync(join(cwd, 'ran'))).toBe(false);
+  expect(await doctor(true)).toMatch(/^ok .*audit\.enable=true/m);
+  put('bin/zkEnv.sh', plain);
+  expect(await doctor()).toMatch(/^problem .*zkEnv\.sh:1/m);
+});
