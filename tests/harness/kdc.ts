@@ -1,5 +1,6 @@
 // A real MIT KDC on loopback, with its configuration, database and keytabs in one temporary directory.
 
+import { execFileSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -83,6 +84,13 @@ export class Kdc {
   /** Changes a principal's key, and adds it to a keytab. */
   async newKey(principal: string, keytab = this.#newFile('keytab')): Promise<KeytabLogin> {
     await this.admin(['ktadd', '-k', keytab, principal], principal.split('@')[1]);
+    return { principal, keytab, configFile: this.configFile };
+  }
+
+  /** Adds the key of a password to a keytab under any version number, as is common with Active Directory. */
+  addPassword(principal: string, password: string, version: number, keytab = this.#newFile('keytab')): KeytabLogin {
+    const input = `addent -password -p ${principal} -k ${version} -e aes256-cts\n${password}\nwkt ${keytab}\n`;
+    execFileSync('ktutil', { input, env: { ...process.env, ...this.env } });
     return { principal, keytab, configFile: this.configFile };
   }
 

@@ -1,6 +1,6 @@
 // Kerberos in the command line: logins, and the diagnosis of a server's configuration.
 
-import { rmSync, writeFileSync } from 'node:fs';
+import { chownSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reviewKerberos } from '@corral/server';
 import { expect, test } from 'vitest';
@@ -74,4 +74,17 @@ test('a service that may not log in is a note for the doctor, unless clients may
   expect(await finding('isInitiator=false')).toMatch(/^note: /);
   writeFileSync(key.keytab, 'text');
   expect(await finding('isInitiator=false')).toMatch(/^problem: .*not a keytab/);
+});
+
+test('the doctor reports a replay cache of another owner', async () => {
+  const kdc = await startKdc();
+  const [file, cache] = [join(kdc.dir, 'zoo.cfg'), join(kdc.dir, `krb5_${process.geteuid!()}.rcache2`)];
+  writeFileSync(file, `dataDir=${kdc.dir}\nclientPort=3`);
+  writeFileSync(cache, '');
+  const env = { JVMFLAGS: flagsOf(kdc.jaas({ Server: await kdc.add('zookeeper/localhost') })) };
+  const last = async () => (await reviewKerberos({ argv: [file], env, cwd: '/' })).at(-1)!;
+  expect((await last()).level).toBe('ok');
+  chownSync(cache, 4711, 0);
+  const { level, text } = await last();
+  expect([level, text]).toEqual(['problem', expect.stringContaining(`${cache} belongs to user 4711`)]);
 });

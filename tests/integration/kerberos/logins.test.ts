@@ -56,6 +56,26 @@ test('a ticket for another service is refused, even if the keytab has its key', 
   expect(log()).toMatch(/HTTP\/localhost.*wrong principal/);
 });
 
+test.each(['zookeeper/localhost', 'zkservice'])('the key of %s works under any version number', async (name) => {
+  const kdc = await startKdc();
+  const [own, other] = [`${name}@CORRAL.TEST`, 'HTTP/localhost@CORRAL.TEST'];
+  for (const principal of [own, other]) await kdc.admin(['addprinc', '-pw', 'right', '-kvno', '3', principal]);
+  const service = kdc.addPassword(own, 'right', 1);
+  kdc.addPassword(own, 'wrong', 7, service.keytab);
+  kdc.addPassword(other, 'right', 1, service.keytab);
+  await using site = await started(kdc.jaas({ Server: service }));
+  const [address, alice] = [`localhost:${site.server.port}`, await kdc.add('alice')];
+  const sasl = kerberos({ ...alice, servicePrincipal: own });
+  expect(await logIn(address, sasl)).toBe(alice.principal);
+  await expect(logIn(address, kerberos({ ...alice, servicePrincipal: other }))).rejects.toThrow('refused');
+  const token = await sasl.start('localhost').step(new Uint8Array(0));
+  for (let sent = 0; sent < 2; sent++)
+    await expect(logIn(address, { start: () => ({ step: () => token }) })).rejects.toMatchObject({
+      code: 'AuthFailed',
+    });
+  expect(site.log()).toMatch(/wrong principal[^]*is a replay/);
+});
+
 test('another realm needs trust, and keeps its name', async () => {
   const { kdc, address, log } = await startSite({ 'kerberos.removeRealmFromPrincipal': true }, ['A.TEST', 'B.TEST']);
   const foreign = await kdc.add('alice@B.TEST');

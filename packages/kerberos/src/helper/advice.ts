@@ -4,6 +4,10 @@
 const advice: readonly (readonly [RegExp, string])[] = [
   [/skew|not yet valid/i, 'clock skew: synchronize the clocks of client, server and KDC'],
   [/(ticket|credential has|context has) expired/i, 'get a new ticket with kinit; if it is new, check for clock skew'],
+  [
+    /Replay cache file|rcache2/,
+    'replay cache: delete that file, or set KRB5RCACHEDIR to a directory that this user owns',
+  ],
   [/is a replay/, 'the same token was sent before'],
   [
     /ticket server|ticket for (\S+) using keytab key for (?!\1$)/,

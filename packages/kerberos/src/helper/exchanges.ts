@@ -18,8 +18,7 @@ const unfinished = new Map<string, { context: SecurityContext; steps: Steps; tim
 let defaultRealm = '';
 
 function* acceptorSteps(context: SecurityContext, credentials: Credentials, ticket: Uint8Array): Steps {
-  context.useKey(credentials);
-  const { reply, principal } = context.accept(ticket);
+  const { reply, principal } = context.accept(credentials, ticket);
   const offer = context.wrap(noSecurityLayer);
   const choice = context.unwrap(yield reply.length > 0 ? { token: reply, nextToken: offer } : { token: offer });
   checkLayers(choice);

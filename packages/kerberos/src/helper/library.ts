@@ -82,10 +82,10 @@ class Library {
   /** Empties a ticket cache. GSSAPI has no function for this. */
   destroyCache(name: string): void {
     const [context, cache]: Handle[] = [[null], [null]];
-    if (this.#function('int krb5_init_context(_Out_ void **)')(context) !== 0) return;
-    if (this.#function('int krb5_cc_resolve(void *, str, _Out_ void **)')(context[0], name, cache) === 0)
-      this.#function('int krb5_cc_destroy(void *, void *)')(context[0], cache[0]);
-    this.#function('void krb5_free_context(void *)')(context[0]);
+    if (this.bind('int krb5_init_context(_Out_ void **)')(context) !== 0) return;
+    if (this.bind('int krb5_cc_resolve(void *, str, _Out_ void **)')(context[0], name, cache) === 0)
+      this.bind('int krb5_cc_destroy(void *, void *)')(context[0], cache[0]);
+    this.bind('void krb5_free_context(void *)')(context[0]);
   }
 
   #check(major: number, minor: number): boolean {
@@ -97,10 +97,11 @@ class Library {
   }
 
   #gss(name: Name): NativeFunction {
-    return this.#function(`uint32 gss_${name}(_Out_ uint32 *, ${signatures[name]})`);
+    return this.bind(`uint32 gss_${name}(_Out_ uint32 *, ${signatures[name]})`);
   }
 
-  #function(prototype: string): NativeFunction {
+  /** Binds a function of GSSAPI, or of the krb5 library beneath it. */
+  bind(prototype: string): NativeFunction {
     if (!this.#functions.has(prototype)) this.#functions.set(prototype, this.#handle.func(prototype));
     return this.#functions.get(prototype)!;
   }
@@ -116,6 +117,14 @@ function open(koffi: Koffi): LibraryHandle {
   koffi.struct('buffer', { length: 'size_t', value: 'void *' });
   koffi.struct('entry', { key: 'str', value: 'str' });
   koffi.struct('store', { count: 'uint32', elements: 'entry *' });
+  koffi.struct('keyblock', { magic: 'int32', type: 'int32', length: 'uint', contents: 'void *' });
+  koffi.struct('keytab_entry', {
+    magic: 'int32',
+    principal: 'void *',
+    time: 'int32',
+    version: 'uint',
+    key: 'keyblock',
+  });
   try {
     return koffi.load(file);
   } catch (cause) {

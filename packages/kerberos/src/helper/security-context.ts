@@ -2,11 +2,22 @@
 
 import { accessSync, constants, statSync } from 'node:fs';
 import type { Credentials, Service } from '../messages.ts';
+import { renumberedKeytabs } from './keytabs.ts';
 import { gss, input } from './library.ts';
 import type { Handle } from './library.ts';
 
 const usages = { initiate: 1, accept: 2 };
 const flags = { mutual: 2, sequence: 8, integrity: 32 };
+
+/** The library's messages. GSSAPI's minor status has neither a stable number nor the ticket's key version. */
+const missingVersion = /^Cannot find key for .*? kvno (-?\d+) in keytab/;
+const wrongKey = /^(Cannot decrypt ticket|No key table entry)/;
+
+interface Accepted {
+  /** Empty unless the initiator asks for mutual authentication. */
+  readonly reply: Uint8Array;
+  readonly principal: string;
+}
 
 export class SecurityContext {
   readonly #gss = gss();
@@ -15,10 +26,9 @@ export class SecurityContext {
   readonly #names: Handle[] = [];
   #target: unknown;
 
-  /** Restricts `accept` to tickets for this principal, even if the keytab has other keys. */
-  useKey({ principal, keytab }: Credentials): void {
-    const store = { keytab: keytabName(keytab) };
-    this.#gss.call('acquire_cred_from', ...this.#acquisition(principal, usages.accept, store), null);
+  /** Selects the keys of this principal, even if the keytab has others. `keytab` is a name with its type. */
+  useKey(principal: string | undefined, keytab: string | undefined): void {
+    this.#gss.call('acquire_cred_from', ...this.#acquisition(principal, usages.accept, { keytab }), null);
   }
 
   /** Logs in for `initiate`; with a keytab, this contacts the KDC. Returns the ticket's remaining seconds. */
@@ -29,8 +39,28 @@ export class SecurityContext {
     return seconds[0];
   }
 
-  /** Verifies the initiator's ticket. The reply is empty unless the initiator asks for mutual authentication. */
-  accept(token: Uint8Array): { reply: Uint8Array; principal: string } {
+  /** Verifies the initiator's ticket. If the keytab lacks its key version, tries the principal's other keys. */
+  accept({ principal, keytab: file }: Credentials, token: Uint8Array): Accepted {
+    const keytab = keytabName(file);
+    try {
+      return this.#accept(principal, keytab, token);
+    } catch (error) {
+      const version = missingVersion.exec((error as Error).message)?.[1];
+      if (version === undefined || keytab === undefined || principal === undefined) throw error;
+      for (const renumbered of renumberedKeytabs(keytab, principal, Number(version) >>> 0)) {
+        this.free();
+        try {
+          return this.#accept(principal, renumbered, token);
+        } catch (other) {
+          if (!wrongKey.test((other as Error).message)) throw other;
+        }
+      }
+      throw error;
+    }
+  }
+
+  #accept(service: string | undefined, keytab: string | undefined, token: Uint8Array): Accepted {
+    this.useKey(service, keytab);
     const name = this.#newName();
     const reply = this.#gss.output((out) => {
       const args = [this.#context, this.#credential[0], input(token), null, name, null, out, null, null, null];
@@ -132,7 +162,7 @@ function keytabName(file: string | undefined): string | undefined {
 export function checkKeytab(credentials: Credentials): void {
   const context = new SecurityContext();
   try {
-    context.useKey(credentials);
+    context.useKey(credentials.principal, keytabName(credentials.keytab));
   } finally {
     context.free();
   }

@@ -1,12 +1,12 @@
 // Tests the Kerberos logins of a configuration against the KDC. Each service logs in to itself, which reveals an outdated
 // key, an unknown principal and clock skew.
 
-import { mkdtempSync, rmSync } from 'node:fs';
+import { lstatSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Credentials } from '@corral/kerberos';
 import type { LoadedConfig } from '../config/load.ts';
-import { loadConfig } from '../config/load.ts';
+import { loadConfig, namesIn } from '../config/load.ts';
 import { Kerberos, nameOfHost } from '../security/kerberos/kerberos.ts';
 import type { KerberosAcceptor } from '../security/kerberos/kerberos.ts';
 import { Security } from '../security/security.ts';
@@ -31,15 +31,46 @@ export async function reviewKerberos(input: Parameters<typeof loadConfig>[0]): P
   const loaded = loadConfig(input);
   const logins = new Security(loaded).kerberosLogins;
   if (Object.values(logins).every((login) => login === undefined)) return [];
-  const stateDir = mkdtempSync(join(tmpdir(), 'corral-doctor-'));
+  const stateDir = scratchIn(loaded.config.dataDir);
   const kerberos = new Kerberos(loaded, stateDir);
   try {
     const found = await Promise.all((await trialsOf(kerberos, logins, loaded)).map((one) => attempt(kerberos, one)));
+    if (logins.server ?? logins.quorumServer) found.push(...reviewReplayCaches(loaded.config.dataDir, input.env));
     return [...new Map(found.map((one) => [one.text, one])).values()];
   } finally {
     kerberos.close();
     rmSync(stateDir, { recursive: true, force: true });
   }
+}
+
+/** The trials keep their replay cache on the server's volume if they can, because a volume may force another owner. */
+function scratchIn(dataDir: string): string {
+  try {
+    // An interrupted run must leave nothing of root's in another user's directory.
+    const isForeign = process.geteuid?.() === 0 && statSync(dataDir).uid !== 0;
+    return mkdtempSync(join(isForeign ? tmpdir() : dataDir, '.corral-doctor-'));
+  } catch {
+    // The directory does not exist yet, or the doctor runs as another user.
+    return mkdtempSync(join(tmpdir(), 'corral-doctor-'));
+  }
+}
+
+/** The library refuses every login unless krb5_UID.rcache2 is a writable file of that user. */
+function reviewReplayCaches(dataDir: string, env: NodeJS.ProcessEnv): Reviewed[] {
+  if (env['KRB5RCACHENAME'] !== undefined || (env['KRB5RCACHETYPE'] ?? 'dfl') !== 'dfl') return [];
+  const dir = env['KRB5RCACHEDIR'] ?? dataDir;
+  return namesIn(dir).flatMap((name): Reviewed[] => {
+    const user = Number(/^krb5_(\d+)\.rcache2$/.exec(name)?.[1]);
+    if (Number.isNaN(user)) return [];
+    const file = join(dir, name);
+    const stats = lstatSync(file);
+    if (stats.uid === user && stats.isFile() && (user === 0 || (stats.mode & 0o600) === 0o600)) return [];
+    const fault = stats.uid === user ? 'is not a writable regular file' : `belongs to user ${stats.uid}`;
+    const text =
+      `Kerberos: the replay cache ${file} ${fault}, so a server that runs as user ${user} refuses every login; ` +
+      'delete it, or set KRB5RCACHEDIR to a directory that this user owns';
+    return [{ level: [process.geteuid?.(), statSync(dir).uid].includes(user) ? 'problem' : 'note', text }];
+  });
 }
 
 async function trialsOf(

@@ -3,6 +3,7 @@
 import type { Peer } from '@corral/kerberos';
 import type { Config } from '../../config/load.ts';
 import { unusable } from '../watched-files.ts';
+import { javaPattern } from './java-pattern.ts';
 
 export interface Principal {
   readonly name: string;
@@ -67,8 +68,8 @@ const defaultRule: Rule = ({ name, realm }, defaultRealm) => (realm === defaultR
 function ruleOf([, count, format = '', filter, from, to = '', flags = '']: readonly (string | undefined)[]): Rule {
   for (const [reference, index] of format.matchAll(/\$(\d*)/g))
     if (index === '' || Number(index) > Number(count)) throw new Error(`${reference} is not one of $0 to $${count}`);
-  const accepted = javaPattern(`^(?:${filter ?? '.*'})$`, '');
-  const pattern = from === undefined ? undefined : javaPattern(from, flags);
+  const accepted = compile(`^(?:${javaPattern(filter ?? '.*')})$`, '');
+  const pattern = from === undefined ? undefined : compile(javaPattern(from), flags);
   if (pattern !== undefined) checkReplacement(to, pattern);
   const replacement = javaReplacement(to);
   return ({ name, host, realm }) => {
@@ -80,15 +81,13 @@ function ruleOf([, count, format = '', filter, from, to = '', flags = '']: reado
   };
 }
 
-/** Translates Java's quoting. Unicode mode rejects most other Java-only syntax instead of misreading it. */
-function javaPattern(source: string, flags: string): RegExp {
-  const literal = (text: string): string =>
-    text.replaceAll(/\W/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
-  const translated = source.replaceAll(/\\Q(.*?)\\E|\\([\W_])/g, (_, quoted?: string, escaped?: string) =>
-    literal(quoted ?? escaped ?? ''),
-  );
-  if (/&&|\\p/i.test(translated)) throw new Error("Java's && and \\p are not supported; list the characters in [...]");
-  return new RegExp(translated, `u${flags}`);
+function compile(source: string, flags: string): RegExp {
+  try {
+    return new RegExp(source, `u${flags}`);
+  } catch (cause) {
+    // Omit the translated pattern, which the operator would not recognize.
+    throw new Error((cause as Error).message.replace(/^.*: /, ''), { cause });
+  }
 }
 
 /** Java fails on a `$` that names no group. JavaScript would produce a name from it. */
