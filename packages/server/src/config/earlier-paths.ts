@@ -1,14 +1,14 @@
 // Finds the data of an embedded server from release f5b74321 or earlier. Those read a backslash in a setting as an
 // escape, and resolved a relative path against the root directory.
 
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { namesIn } from './load.ts';
+import { ConfigError, namesIn } from './load.ts';
 import { PropertySyntaxError, parseProperties } from './properties.ts';
 
 type Warn = (message: string) => void;
 
-/** The settings to override, because only the path that an earlier release read has data. */
+/** The settings to override, because only the path that an earlier release read has data. Throws if both have. */
 export function earlierPaths(settings: Readonly<Record<string, unknown>>, warn: Warn): Record<string, string> {
   const paths: Record<string, string> = {};
   for (const key of ['dataDir', 'dataLogDir', 'dynamicConfigFile']) {
@@ -27,8 +27,10 @@ function earlierPath(key: string, given: string, warn: Warn): string | undefined
   const [shown, shownEarlier] = [JSON.stringify(path), JSON.stringify(earlier)];
   const subject = `${key}=${JSON.stringify(given)} means ${shown}, but earlier releases read it as ${shownEarlier}`;
   if (hasData(path)) {
-    warn(`${subject}. Both have data, and ${shown} is used; set ${key} to the absolute path of the one that you need`);
-    return undefined;
+    if (realpathSync(path) === realpathSync(earlier)) return undefined;
+    throw new ConfigError([
+      `${subject}. Both have data: move one away, or set ${key} to the absolute path that you need`,
+    ]);
   }
   warn(`${subject}, which has data and is used; move the data, or set ${key} to the absolute path that you need`);
   return earlier;

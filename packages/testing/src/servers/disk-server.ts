@@ -32,6 +32,8 @@ export class DiskServer extends BaseServer implements TestedServer {
   protected override srvr = undefined;
   readonly #parts: DiskServerParts;
   readonly #world: World;
+  /** Differs from the given directory if an earlier release has misread its path. */
+  #usedDir: string | undefined;
   #running: RunningServer | undefined;
 
   constructor(world: World, parts: DiskServerParts) {
@@ -55,6 +57,7 @@ export class DiskServer extends BaseServer implements TestedServer {
     const { dir: dataDir, settings, held } = this.#parts;
     const running = await startServer({ ...settings, dataDir, clientPort: 0 }, held);
     this.#running = running;
+    this.#usedDir = running.server.config.dataDir;
     this.acceptor.isOpen = true;
     this.#world.emit({ type: 'up', server: this.sid });
     void running.server.ended.then((reason) => {
@@ -93,7 +96,7 @@ export class DiskServer extends BaseServer implements TestedServer {
   }
 
   wipe(): void {
-    rmSync(join(this.#parts.dir, 'version-2'), { recursive: true, force: true });
+    rmSync(join(this.#usedDir ?? this.#parts.dir, 'version-2'), { recursive: true, force: true });
   }
   pause(): void {
     throw unsupported('pause()');
