@@ -1,6 +1,6 @@
-// Where an embedded server keeps its data.
+// Where an embedded server keeps its data, and who can read it.
 
-import { cpSync, existsSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { startServer } from '@corral/server';
@@ -35,7 +35,48 @@ it.each([
     expect.stringContaining('has data and is used'),
   ]);
   cpSync(earlier, given, { recursive: true });
+  await expect(add('both', given)).rejects.toThrow('Both have data');
+  rmSync(earlier, { recursive: true });
   expect(await add('moved', given)).toEqual(['moved', 'new', 'old']);
-  expect(warn.mock.lastCall?.[0]).toContain('Both have data');
-  expect(await add('last', earlier)).not.toContain('moved');
+});
+
+const modeOf = (...path: string[]): string => (statSync(join(...path)).mode & 0o777).toString(8);
+
+function useUmask(mask: string): void {
+  const before = process.umask(mask);
+  onTestFinished(() => void process.umask(before));
+}
+
+it.each([
+  ['755', '022', ['600', '700']],
+  ['777', '000', ['600', '700']],
+  ['750', '022', ['640', '750']],
+  ['2755', '022', ['640', '750']],
+  ['755', '027', ['640', '750']],
+  ['2770', '002', ['660', '770']],
+  ['2770', '077', ['600', '700']],
+])('below a directory with mode %s, umask %s gives the modes %j', async (mode, umask, modes) => {
+  const dir = tempDir();
+  chmodSync(dir, mode);
+  useUmask(umask);
+  await add('a', dir);
+  await add('b', dir);
+  const names = readdirSync(dir, { recursive: true, encoding: 'utf8' });
+  expect(new Set(names.map((name) => modeOf(dir, name)))).toEqual(new Set(modes));
+});
+
+it('in existing open directories, new files and the key follow the mode of dataDir', async () => {
+  const dir = tempDir();
+  useUmask('022');
+  await add('a', dir);
+  const modes = {
+    data: '755',
+    'data/version-2': '755',
+    'data/version-2/roster': '644',
+    log: '750',
+    'log/version-2': '755',
+  };
+  for (const [name, mode] of Object.entries(modes)) chmodSync(join(dir, name), mode);
+  await add('b', dir);
+  expect([modeOf(dir, 'data/version-2/roster'), modeOf(dir, 'log/version-2/log.4')]).toEqual(['600', '640']);
 });

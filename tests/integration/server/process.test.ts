@@ -54,7 +54,9 @@ it.each([
   expect(output).toMatch(/"level":60|"level":"fatal"/);
 });
 
-it('creates private data files regardless of the umask', async () => {
+it('creates private data files under the usual umask', async () => {
+  const before = process.umask(0o022);
+  onTestFinished(() => void process.umask(before));
   const { dir } = await startServer(quick({ dataDir: 'new' }));
   const names = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) =>
     /^new(?!.*corral-lock)/.test(name),

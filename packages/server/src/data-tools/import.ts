@@ -6,6 +6,7 @@ import * as path from 'node:path';
 import { logFilesIn, rosterFile, snapshotsIn } from '@corral/core';
 import { diagnose, directoriesOf } from './doctor.ts';
 import type { DataDirectories, Diagnosis } from './doctor.ts';
+import { protectSecret } from '../platform/index.ts';
 import { lastRestoreFile } from '../storage/last-restore.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 
@@ -54,6 +55,7 @@ export function runImport({ copies }: ImportPlan, to: DataDirectories, onProgres
   let count = 0;
   for (const { from, to: target } of copies) {
     copyFileSync(from, target);
+    protectSecret(target);
     files.sync(target);
     onProgress(++count);
   }

@@ -2,7 +2,6 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
-import { isMainThread } from 'node:worker_threads';
 import { formatHostPort } from '@corral/protocol';
 import { usesInternals } from '../net/internals.ts';
 import { ConfigError, loadConfig } from '../config/load.ts';
@@ -34,8 +33,6 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
     process.stdout.write(serverHelp());
     return exitCodes.ok;
   }
-  // Data and configuration files must be private, regardless of the inherited umask.
-  if (isMainThread) process.umask(0o077);
   // A broken pipe to the log collector must not crash the server.
   process.stdout.on('error', () => undefined);
   for (;;) {

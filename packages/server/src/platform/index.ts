@@ -3,6 +3,7 @@
 export { defaultEditor, findCommand, invocationOf, shellInvocation } from './commands.ts';
 export type { Invocation } from './commands.ts';
 export { durableWriteFlag, renameFile, renameFileSync, syncDirectory, syncDirectorySync, syncFlags } from './files.ts';
+export { makePrivateDirectory, newFileMode, newFileModeSync, protectSecret } from './permissions.ts';
 export { describeProcess, hasLostParent, isAlive, startTicksOf } from './processes.ts';
 export { acceptStopRequests, acceptsStopRequests, apartFromTerminal, killTree, requestStop } from './signals.ts';
 export { openSocketDir, isListening, isUnbound } from './sockets.ts';

@@ -7,6 +7,7 @@ import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
 import { errorName, formatSessionId, formatZxid, permText } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
+import { newFileModeSync } from '../platform/index.ts';
 import { escapeControls } from '../util/escape.ts';
 import type { Config } from '../config/load.ts';
 import type { Logger } from '../logging/logger.ts';
@@ -212,7 +213,7 @@ export class AuditLog {
         if (existsSync(`${file}.${age}`)) renameSync(`${file}.${age}`, `${file}.${age + 1}`);
       renameSync(file, `${file}.1`);
     }
-    const descriptor = openSync(file, appending, 0o600);
+    const descriptor = openSync(file, appending, newFileModeSync(file));
     try {
       appendFileSync(descriptor, text);
     } finally {

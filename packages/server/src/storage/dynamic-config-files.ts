@@ -58,7 +58,7 @@ export class DynamicConfig {
     const added = Buffer.from(`dynamicConfigFile=${propertyValue(path.resolve(dynamicFile))}`).toString('latin1');
     const after = [...kept, added, ''].join('\n');
     if (after === before) return;
-    if (/^\s*server\./m.test(before)) this.#write(`${this.#staticFile}.bak`, original);
+    if (/^\s*server\./m.test(before)) this.#files.writeDurably(`${this.#staticFile}.bak`, original, this.#staticFile);
     this.#write(this.#staticFile, Buffer.from(after, 'latin1'));
   }
 

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { LogFile, Task } from '@corral/core';
-import { durableWriteFlag } from '../platform/index.ts';
+import { durableWriteFlag, newFileMode } from '../platform/index.ts';
 import { blockBytes, stageFor } from './direct-io.ts';
 import type { Stage } from './direct-io.ts';
 import { errorCode, statOf } from './node-files.ts';
@@ -80,7 +80,7 @@ export class NodeLogFile implements LogFile {
   static async create(path: string, header: Uint8Array, options: LogFileOptions): Promise<NodeLogFile> {
     const { O_CREAT, O_EXCL, O_RDWR, O_DIRECT } = fs.constants;
     const { forceSync, preallocBytes } = options;
-    const fds = [await open(path, O_CREAT | O_EXCL | O_RDWR)];
+    const fds = [await open(path, O_CREAT | O_EXCL | O_RDWR, await newFileMode(path))];
     try {
       await call((done) => fs.writeFile(fds[0], header, done));
       await call((done) => fs.fsync(fds[0], done));
@@ -252,9 +252,9 @@ function call(start: (done: (error: Error | null) => void) => void): Promise<voi
   });
 }
 
-function open(path: string, flags: number): Promise<number> {
+function open(path: string, flags: number, mode?: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    fs.open(path, flags, 0o644, (error, fd) => {
+    fs.open(path, flags, mode, (error, fd) => {
       if (error) reject(error);
       else resolve(fd);
     });

@@ -5,7 +5,15 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Files } from '@corral/core';
-import { errorCode, renameFileSync, syncDirectorySync, syncFlags } from '../platform/index.ts';
+import {
+  errorCode,
+  makePrivateDirectory,
+  newFileModeSync,
+  protectSecret,
+  renameFileSync,
+  syncDirectorySync,
+  syncFlags,
+} from '../platform/index.ts';
 import { snapshotChunks } from './snapshot-chunks.ts';
 
 const chunkBytes = 1 << 20;
@@ -80,6 +88,7 @@ export class NodeFiles implements Files {
   /** Copies durably. Throws if `to` exists. */
   copy(from: string, to: string): void {
     fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL);
+    protectSecret(to);
     this.sync(to);
     this.syncDir(path.dirname(to));
   }
@@ -105,7 +114,7 @@ export class NodeFiles implements Files {
     const missing: string[] = [];
     for (let at = path.resolve(dir); !isDirectory(at) && at !== missing[0]; at = path.dirname(at)) missing.unshift(at);
     for (const made of missing) {
-      fs.mkdirSync(made);
+      makePrivateDirectory(made);
       this.syncDir(path.dirname(made));
     }
   }
@@ -115,18 +124,20 @@ export class NodeFiles implements Files {
     this.syncDir(path.dirname(file));
   }
 
-  writeDurably(file: string, bytes: Uint8Array): void {
-    this.#replace(file, (fd) => writeFully(fd, bytes));
+  /** The file gets the owner and mode of `model`, if that exists. */
+  writeDurably(file: string, bytes: Uint8Array, model = file): void {
+    this.#replace(file, (fd) => writeFully(fd, bytes), model);
   }
 
-  #replace(file: string, fill: (fd: number) => void): void {
+  #replace(file: string, fill: (fd: number) => void, model = file): void {
     const temporary = temporaryName(file);
+    const write = (fd: number): void => {
+      copyPermissions(model, fd);
+      fill(fd);
+      fs.fsyncSync(fd);
+    };
     try {
-      withFile(temporary, 'wx', (fd) => {
-        copyPermissions(file, fd);
-        fill(fd);
-        fs.fsyncSync(fd);
-      });
+      withFile(temporary, 'wx', write, fs.existsSync(model) ? 0o600 : newFileModeSync(file));
       renameFileSync(temporary, file);
     } catch (error) {
       fs.rmSync(temporary, { force: true });
@@ -188,8 +199,8 @@ export function copyPermissions(file: string, fd: number): void {
   fs.fchmodSync(fd, before.mode & 0o777);
 }
 
-function withFile<T>(file: string, flags: string, use: (fd: number) => T): T {
-  const fd = fs.openSync(file, flags);
+function withFile<T>(file: string, flags: string, use: (fd: number) => T, mode?: number): T {
+  const fd = fs.openSync(file, flags, mode);
   try {
     return use(fd);
   } finally {

@@ -6,7 +6,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { dirname, normalize } from 'node:path';
 import { promisify } from 'node:util';
 import type { LogFile, NewFile, Storage, Task } from '@corral/core';
-import { renameFile, syncDirectory } from '../platform/index.ts';
+import { newFileMode, renameFile, syncDirectory } from '../platform/index.ts';
 import { GzipWriter } from './gzip-writer.ts';
 import { NodeLogFile } from './log-file.ts';
 import { LoopStalls } from './loop-stalls.ts';
@@ -156,7 +156,7 @@ class AtomicFile implements NewFile {
   static async begin(path: string, runner: Runner): Promise<AtomicFile> {
     const temporary = temporaryName(path);
     const old = await statOf(path);
-    const handle = await open(temporary, 'wx');
+    const handle = await open(temporary, 'wx', old === undefined ? await newFileMode(path) : old.mode & 0o777);
     if (old !== undefined) {
       const { mode, uid, gid } = await handle.stat();
       // That call blocks the event loop, and is rarely needed.

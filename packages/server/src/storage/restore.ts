@@ -3,9 +3,10 @@
 import { randomInt } from 'node:crypto';
 import { accessSync } from 'node:fs';
 import * as path from 'node:path';
-import { RestoredState, SnapshotReader, bootStandalone } from '@corral/core';
+import { RestoredState, SnapshotReader, bootStandalone, rosterFile } from '@corral/core';
 import type { RecoveryOptions, RecoveryResult, ReplicaOptions, Restored } from '@corral/core';
 import { ProtocolError, encodeText, formatZxid, zxidZero } from '@corral/protocol';
+import { protectSecret } from '../platform/index.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
 import { memberConfigFile } from '../config/membership.ts';
 import type { Logger } from '../logging/logger.ts';
@@ -31,6 +32,8 @@ export function ensureDirs(config: Config): void {
     if (!config.dataDirAutocreate) accessSync(dir);
     else files.makeDir(dir);
   }
+  // Embedded servers of earlier releases left the session password key readable.
+  protectSecret(path.join(dataDirs(config).snapDir, rosterFile));
 }
 
 /** Writes `myid`. The id must not change with the environment, because epochs and votes were acknowledged under it. */

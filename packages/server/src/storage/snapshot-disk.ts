@@ -2,6 +2,7 @@
 // disk responds. These never hold all of them, so that a slow snapshot disk leaves a thread for appends.
 
 import * as fs from 'node:fs/promises';
+import { newFileMode } from '../platform/index.ts';
 
 const callsMax = 3;
 const chunkBytes = 64 << 10;
@@ -26,7 +27,8 @@ export async function onSnapshotDisk<T>(work: () => Promise<T>): Promise<T> {
 const limited = <F extends (...args: never[]) => Promise<unknown>>(call: F): F =>
   ((...args) => onSnapshotDisk(() => call(...args))) as F;
 
-export const appendFile: typeof fs.appendFile = limited(fs.appendFile);
+export const appendFile = (file: string, data: string | Uint8Array): Promise<void> =>
+  onSnapshotDisk(async () => fs.appendFile(file, data, { mode: await newFileMode(file) }));
 export const readFile: typeof fs.readFile = limited(fs.readFile);
 export const readdir: typeof fs.readdir = limited(fs.readdir);
 export const rm: typeof fs.rm = limited(fs.rm);

@@ -111,6 +111,7 @@ async function secured<Options extends SecurityOptions>(world: World, options: O
     Object.entries(users)
       .map(([username, password]) => usersFileLine({ username, password }))
       .join(''),
+    { mode: 0o600 },
   );
   return { ...options, tcp, config: { ...config, 'sasl.usersFile': file } };
 }

@@ -1,9 +1,9 @@
 // The backup store interface, and its implementation on a directory. Objects are immutable, so no lock is needed.
 
 import { randomUUID } from 'node:crypto';
-import { mkdir, readFile, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { readFile, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { renameFile, syncDirectory } from '@corral/server/platform';
+import { makePrivateDirectory, newFileMode, renameFile, syncDirectory } from '@corral/server/platform';
 import { hasCode } from '../../lib/exit-codes.ts';
 
 /** The object store that holds a backup: a directory or S3. Keys have the form `chain-…/name`. */
@@ -63,15 +63,21 @@ const unless =
     return undefined;
   };
 
-/** Durably creates a directory with mode 0700, unless it exists. */
-export const makeDirectory = (path: string): Promise<void> =>
-  mkdir(path, { mode: 0o700 }).then(() => syncParent(path), unless('EEXIST'));
+/** Durably creates a private directory, unless it exists. */
+export async function makeDirectory(path: string): Promise<void> {
+  try {
+    makePrivateDirectory(path);
+  } catch (error) {
+    return unless('EEXIST')(error);
+  }
+  await syncParent(path);
+}
 
-/** Writes a file atomically and durably, with mode 0600. */
+/** Writes a private file atomically and durably. */
 export async function writePrivately(path: string, chunks: Iterable<Uint8Array>): Promise<void> {
   const partial = join(dirname(path), `${partialPrefix}${randomUUID()}`);
   try {
-    await writeFile(partial, chunks, { flag: 'wx', mode: 0o600, flush: true });
+    await writeFile(partial, chunks, { flag: 'wx', mode: await newFileMode(path), flush: true });
     await renameFile(partial, path);
   } finally {
     await rm(partial, { force: true });

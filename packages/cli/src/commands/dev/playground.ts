@@ -76,7 +76,7 @@ async function keyStoreIn(scratch: string): Promise<FlatSettings> {
   const { keyStoreOf, localCredentials } = await import('@corral/server/authority');
   const credentials = await localCredentials();
   const keyStore = join(scratch, 'server.pem');
-  await writeFile(keyStore, keyStoreOf(credentials));
+  await writeFile(keyStore, keyStoreOf(credentials), { mode: 0o600 });
   await writeFile(caFileIn(scratch), credentials.ca);
   return { 'ssl.keyStore.location': keyStore, 'ssl.clientAuth': 'none' };
 }
