@@ -10,7 +10,11 @@ import type { Contract } from './shapes.ts';
 export const records = asset('tests', 'compat', 'releases', 'test-data');
 export const releases = readdirSync(records).filter((name) => !name.startsWith('.'));
 /** Each check is named after its file in a record. */
-export const checks = ['declarations.json', 'routes.json', 'surface.txt', 'use.txt', 'read.txt'];
+export const checks = ['declarations.json', 'routes.json', 'surface.txt', 'use.txt', 'read.txt', 'inputs.txt'];
+
+/** The frozen script behind a check; undefined if the check is the same for all releases. */
+export const scriptOf = (release: string, check: string): string | undefined =>
+  /^(use|read|inputs)\./.test(check) ? join(records, release, 'programs', check.replace('.txt', '.script')) : undefined;
 
 /** Writes the file of the check into `dir`, and returns the error output of commands that failed. */
 export const observe = (checkout: string, release: string, check: string, dir: string): Promise<string> =>

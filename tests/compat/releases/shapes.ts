@@ -35,8 +35,10 @@ export interface Contract {
 type Flow = 'in' | 'out' | 'unknown';
 
 const reversed = { in: 'out', out: 'in', unknown: 'unknown' } as const;
-/** Programs get these from Corral and only pass them back. Every new setting adds a member to `Config`. */
-const produced = ['Config'];
+/** Programs get these from Corral and only pass them back. Every new setting adds a member to them. */
+const produced = ['Config', 'LoadedConfig'];
+/** Programs implement these, although functions also accept their earlier shapes. */
+const implemented = ['Clock', 'Context'];
 /** Types that a union must not gain. */
 const breakingAdditions: Record<Flow, Shape[]> = {
   in: [],
@@ -60,8 +62,10 @@ class Comparison {
     this.#old = old.types;
     this.#now = now.types;
     for (const [name, shape] of Object.entries(old.roots)) {
-      const flow = name.startsWith('type ') ? 'unknown' : 'out';
-      const found = name in now.roots ? this.#union(shape, now.roots[name], flow) : [' is removed'];
+      const flows: Flow[] = [name.startsWith('type ') ? 'unknown' : 'out'];
+      if (implemented.includes(nameOf(shape))) flows.push('in');
+      const found =
+        name in now.roots ? flows.flatMap((flow) => this.#union(shape, now.roots[name], flow)) : [' is removed'];
       for (const text of found) this.breaks.add(name + text);
     }
   }
