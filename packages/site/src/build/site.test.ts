@@ -5,9 +5,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { searchIn } from '../common/search.ts';
+import type { Section } from '../common/search.ts';
 import { obstacleOf } from './examples.ts';
 import { movedPages } from './redirects.ts';
 import { makeSite, writeSite } from './site.ts';
+import { topics } from './topics.ts';
 
 const scripts = new Map(['site.js', 'site.css', 'icon.svg'].map((name) => [`assets/${name}`, '']));
 const indexes = { 'README.md': '# Home', 'docs/guide/README.md': '# Guide\n\n## Learn\n\n- [one](a.md)\n' };
@@ -99,6 +102,12 @@ describe('the site', () => {
       for (const [from, to] of movedPages)
         expect(site.get(`docs/guide/${from}${extension}`), from).toContain(`location.replace('${to}${extension}'`);
     }
+    const script = String(site.get('assets/search.zh-CN.js'));
+    const find = searchIn(JSON.parse(/\[\{.*\}\]/s.exec(script)![0]) as Section[]);
+    for (const [source, names] of topics)
+      for (const name of names) expect(find(name).at(0)?.url, name).toContain(source.replace('.md', '.zh-CN.html'));
+    expect(find('统一配置管理')[0].url).toContain('shared-config');
+    expect(find('如何实现分布式同步')[0].url).toContain('barriers');
   });
 });
 

@@ -16,6 +16,7 @@ import { menuOf } from './navigation.ts';
 import { englishOf, exists, isFile, isImage, languageOf, pageOf, sourceIn, targetOf, urlBetween } from './places.ts';
 import { addRedirects } from './redirects.ts';
 import { dataScript } from './scripts.ts';
+import { topics } from './topics.ts';
 
 /** Markdown by path in the repository. */
 type Documents = ReadonlyMap<string, string>;
@@ -105,11 +106,12 @@ function explorerPage(language: Language): Page {
 }
 
 function sectionsOf({ source, language, headings }: Page): Section[] {
-  return headings.map(({ id, title, text }) => ({
+  return headings.map(({ id, title, text }, at) => ({
     url: `${pageOf(source, language)}#${id}`,
     page: headings[0].title,
     heading: title,
     text: text.replaceAll(/\s+/g, ' '),
     weight: source.startsWith('docs/guide/') ? 2 : 1,
+    topics: at === 0 ? topics.get(source) : undefined,
   }));
 }

@@ -12,6 +12,8 @@ export interface Section {
   readonly text: string;
   /** Ranking factor for matches in this section: the guide ranks above the reference. */
   readonly weight: number;
+  /** Common names of the page's subject, on its first section. */
+  readonly topics?: readonly string[] | undefined;
 }
 
 /** Splits text into runs of Chinese characters, and words in other scripts. */
@@ -29,9 +31,12 @@ const queryTerms = (text: string): string[] =>
 
 const queryLengthMax = 100;
 
+/** Ignores case, spaces, punctuation and an English plural. */
+const topicKey = (text: string): string => runsOf(text).join('').toLowerCase().replace(/e?s?$/, '');
+
 /** Indexes sections, and returns a function that finds them, the best first. */
 export function searchIn(sections: readonly Section[]): (query: string) => Section[] {
-  const index = new MiniSearch({ fields: ['page', 'heading', 'text'], tokenize: indexTerms });
+  const index = new MiniSearch({ fields: ['page', 'heading', 'topics', 'text'], tokenize: indexTerms });
   index.addAll(sections.map((section, id) => ({ ...section, id })));
   const find = (query: string, combineWith: 'AND' | 'OR'): Section[] =>
     index
@@ -40,14 +45,17 @@ export function searchIn(sections: readonly Section[]): (query: string) => Secti
         combineWith,
         prefix: true,
         fuzzy: (term) => term.length > 5 && 1,
-        boost: { heading: 4, page: 2 },
+        boost: { heading: 4, topics: 4, page: 2 },
         boostDocument: (id: number) => sections[id].weight,
       })
       .map(({ id }) => sections[id as number]);
   return (query) => {
     const exact = find(query, 'AND');
     // Falls back to OR for Chinese: a query has character pairs that span two words, which a page may not contain.
-    return exact.length === 0 && runsOf(query).some(isChinese) ? find(query, 'OR') : exact;
+    const found = exact.length === 0 && runsOf(query).some(isChinese) ? find(query, 'OR') : exact;
+    const key = topicKey(query.slice(0, queryLengthMax));
+    const named = sections.filter(({ topics }) => topics?.some((name) => topicKey(name) === key));
+    return [...new Set([...named, ...found])];
   };
 }
 
