@@ -142,8 +142,8 @@ export const t = strings({
   ],
   state: ['State', '状态'],
   none: [
-    'There is no such session. The filter looks at name, id, address, identity, lost nodes and kind of end.',
-    '没有符合条件的会话。可以按名称、ID、地址、身份、失去的节点和结束方式筛选。',
+    'There is no such session. The filter looks at name, id, address, identity, locks and other ephemeral nodes, and kind of end.',
+    '没有符合条件的会话。可以按名称、ID、地址、身份、锁等临时节点和结束方式筛选。',
   ],
   address: ['Address', '地址'],
   timeout: ['Timeout', '超时'],

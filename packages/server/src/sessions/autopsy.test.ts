@@ -57,6 +57,24 @@ describe('an ensemble', () => {
     expect(['HELD', 'secret'].map(found)).toMatchObject([{ total: 1 }, { total: 0 }]);
   });
 
+  it('finds live sessions by a lock, and takes no waiter that expires with the holder for a holder', () => {
+    const { cluster, one, other, reports } = recordedCluster();
+    const clients = [1, 1, 1, 3].map((factor) => one.connect({ timeoutMs: factor * timeoutMs }));
+    clients[0].create('/orders');
+    for (const client of clients) client.create('/orders/lock-', { flags: 3 });
+    const report = reports.get(other.sid)!;
+    const found = (sees: boolean) =>
+      report
+        .list({ state: 'live', filter: 'Orders', limit: 9 }, { isDue: () => false }, { seesName: () => sees })
+        .next().value;
+    expect([true, false].map(found)).toMatchObject([{ total: 4 }, { total: 0 }]);
+    cluster.pass(2 * timeoutMs);
+    ping(clients[3]);
+    cluster.pass(5 * timeoutMs);
+    const lost = clients.map(({ session }) => report.view(session, { seesName: () => true }).session!.lost![0]);
+    expect(lost.map(({ wasFirst }) => wasFirst)).toEqual([true, false, false, true]);
+  });
+
   it('follows a client that moves, and does not blame the connection that it left', () => {
     const { cluster, leader, one, other, views } = recordedCluster();
     const first = one.connect({ timeoutMs });

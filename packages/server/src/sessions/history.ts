@@ -5,11 +5,11 @@ import type { SessionEnd } from '@corral/api';
 import type { Closer, Engine, Moment, SessionProbe } from '@corral/core';
 import { epochOf, formatZxid } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { lostNodes } from './lost-nodes.ts';
-import { Outages } from './outages.ts';
-import { SerialList } from './serial-list.ts';
 import { ConnectionRecord } from './connection-record.ts';
+import { LostNodes } from './lost-nodes.ts';
+import { Outages } from './outages.ts';
 import { SeenDeletes } from './seen-deletes.ts';
+import { SerialList } from './serial-list.ts';
 import { recordPacking } from './session-record.ts';
 import type { SessionRecord } from './session-record.ts';
 import { SessionRing } from './session-ring.ts';
@@ -42,6 +42,7 @@ export class SessionHistory implements SessionProbe {
   /** Replica states whose sessions `reconcile` has imported. Later changes to them arrive as transactions. */
   readonly #reconciled = new WeakSet<object>();
   readonly #locals = new Set<SessionRecord>();
+  readonly #lostNodes = new LostNodes();
   #stopWatching: (() => void) | undefined;
 
   constructor(parts: HistoryParts) {
@@ -214,7 +215,8 @@ export class SessionHistory implements SessionProbe {
     record.expiry = undefined;
     const { tree } = this.parts.engine().inspect();
     record.ephemerals = tree.ephemeralsOf(record.id).size;
-    if (how !== 'closed' && record.ephemerals > 0) record.lost = lostNodes(tree, record.id);
+    if (how !== 'closed' && record.ephemerals > 0)
+      record.lost = this.#lostNodes.of(tree, record.id, record.end.at, how === 'expired' ? record.timeoutMs : 0);
     // Save the server's stalls and elections with the ended session, before newer ones evict them from the list.
     const endedAt = how === 'unseen' ? (record.visits.at(-1)?.lastHeardAt ?? now) : now - (wall - record.end.at);
     const startedAt = now - (wall - (record.startedAt ?? 0));

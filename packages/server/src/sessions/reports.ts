@@ -13,6 +13,8 @@ import type { SessionRecord } from './session-record.ts';
 /** Session records scanned at a time, and the work units that each adds to the scan's time slice. */
 export const scannedAtOnce = 200;
 const unitsPerRecord = 25;
+/** Ephemeral nodes of each session that a filter looks at. */
+const filteredNodesMax = 1000;
 const endMsMax = 10_000;
 const endPollMs = 10;
 
@@ -65,6 +67,8 @@ export class SessionReports {
       records.before(before, limit + 1).forEach(take);
     else {
       const text = filter?.toLowerCase();
+      const owners =
+        text !== undefined && access && state !== 'ended' ? yield* this.#owners(text, pace, access) : undefined;
       total = 0;
       for (let slice = records.before(Infinity, scannedAtOnce); slice.length > 0;) {
         for (const record of slice) {
@@ -73,6 +77,7 @@ export class SessionReports {
           if (
             text !== undefined &&
             !matches(record, this.#labels?.labelOf(record.id), text) &&
+            owners?.has(record.id) !== true &&
             !hasLost(record, text, access)
           )
             continue;
@@ -91,6 +96,24 @@ export class SessionReports {
       total,
       next: found.length > limit ? String(found[limit - 1].serial) : null,
     };
+  }
+
+  /** The live sessions with a visible ephemeral node whose path contains `text`, which must be in lower case. */
+  *#owners(text: string, pace: Pick<Pace, 'isDue'>, access: PathAccess): Steps<Set<SessionId>> {
+    const owners = new Set<SessionId>();
+    for (const { id } of this.#history.live.before(Infinity, Infinity)) {
+      const { tree } = this.#history.parts.engine().inspect();
+      let examined = 0;
+      for (const node of tree.ephemeralsOf(id)) {
+        // The session may have ended during a pause.
+        if (++examined > filteredNodesMax || owners.has(id) || !tree.ephemeralsOf(id).has(node)) break;
+        const path = tree.path(node);
+        if (path.toLowerCase().includes(text) && access.seesName(path, Number.MAX_SAFE_INTEGER)) owners.add(id);
+        if (pace.isDue(unitsPerRecord + path.length)) yield;
+      }
+      if (pace.isDue(unitsPerRecord)) yield;
+    }
+    return owners;
   }
 
   view(id: SessionId, access?: PathAccess): SessionView {
