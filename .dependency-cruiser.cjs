@@ -14,7 +14,7 @@ const packages = {
   testing: ['server', 'sim', 'client', 'core', 'protocol'],
   shell: ['client', 'protocol'],
   cli: ['shell', 'kerberos', 'protocol', 'core', 'sim', 'api', 'server', 'client', 'recipes', 'testing'],
-  console: ['api', 'shell', 'client', 'sim', 'core', 'protocol'],
+  console: ['api', 'shell', 'recipes', 'client', 'sim', 'core', 'protocol'],
   site: ['testing', 'recipes', 'client', 'core', 'protocol'],
 };
 
@@ -37,14 +37,14 @@ const layers = {
   'server/src': `platform checksums text.ts admin-client util logging config cluster security storage data-tools history net threads host
     metrics tracing sessions status backfill four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',
-  'server/src/http/api': 'common web session context tree operations changes events handlers',
+  'server/src/http/api': 'common web session context tree operations subtrees changes events handlers',
   'client/src': 'lib data sasl transport calls tracing session connection watches operations changes api',
   'recipes/src': 'kernel locks election barriers counters caches nodes discovery queue work',
   'testing/src': 'time faults machine network servers api',
-  'shell/src': 'text session commands interpreter',
+  'shell/src': 'text export session commands interpreter',
   'cli/src': 'lib installation diagram connection nodes admin-client ensemble transfer commands',
-  'console/src': `preferences.ts router.ts paths.ts format.ts strings ui api clients recipes tree search space sessions
-    watches log overview storage cluster access settings shell explorer help pages.ts frame`,
+  'console/src': `preferences.ts router.ts paths.ts format.ts strings ui api clients recipes tree services search space
+    sessions watches log overview storage cluster access settings shell explorer help pages.ts frame`,
   'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults
     procedures run wire scenario lab`,
 };
@@ -148,7 +148,8 @@ module.exports = {
           '^packages/client/src/core\\.ts$',
           '^packages/core/src/(storage|threads/index)\\.ts$',
           '^packages/(client/src/kerberos|kerberos/src/helper/main)\\.ts$',
-          '^packages/shell/src/explanations\\.ts$',
+          '^packages/shell/src/(explanations|export/format|text/json)\\.ts$',
+          '^packages/recipes/src/discovery/registration\\.ts$',
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/security/authority\\.ts$',
           '^packages/server/src/(platform/index|cluster/index|history/index|history/moment)\\.ts$',

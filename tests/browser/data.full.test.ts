@@ -66,9 +66,9 @@ test('recipes are recognised, and a deadlock is red until it ends', async ({ ser
   await a.create('/flags', '{}');
   for (const path of ['/flags', '/missing']) await a.exists(path, { watch: () => {} });
   const tab = await open('recipes', { viewport: { width: 1280, height: 1400 } });
-  await tab.sees('/services/shop');
-  expect(await tab.page.getByText('/workers').count()).toBe(0);
-  await tab.page.getByRole('link', { name: 'such as groups (1)' }).click();
+  await tab.sees('/locks/catalog');
+  expect(await tab.page.getByText(/\/workers|\/services/).count()).toBe(0);
+  await tab.page.getByRole('link', { name: 'such as groups (2)' }).click();
   const expected = {
     '/locks/accounts': /deadlocklockState.*holds.*billing-1.*waits.*shop-2/,
     '/locks/orders': /deadlock.*lock or election.*holds.*shop-2.*waits.*billing-1/,
@@ -77,7 +77,7 @@ test('recipes are recognised, and a deadlock is red until it ends', async ({ ser
     '/leader': /election.*leads.*shop-2/,
     '/jobs': /queue.*Items1/,
     '/workers': /group.*worker-1/,
-    '/services/shop': /service.*10\.0\.0\.7:8443/,
+    '/services/shop': /group/,
     '/maintenance': /possible barrier.*Waiting at this server2/,
     '/batch': /double barrier.*closed/,
   };

@@ -28,7 +28,7 @@ test('six clicks delete a subtree, show who did it, and restore it', async ({ zk
 
   await page.getByRole('treeitem', { name: 'shop' }).click();
   await tab.button('Delete').click();
-  await tab.sees('This deletes 6 nodes');
+  await tab.sees('delete: 6');
   await page.keyboard.type('shop');
   await confirm(tab, 'Delete');
   expect(await zk.exists('/shop')).toBeNull();

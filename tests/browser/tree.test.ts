@@ -140,7 +140,7 @@ test('a node is created and gets an ACL; a subtree goes only after its name is t
   await zk.create('/made/n7/deep');
   await tab.page.reload();
   await tab.button('Delete').click();
-  await tab.sees('This deletes 302 nodes');
+  await tab.sees('delete: 302');
   assert(await tab.page.locator('button.danger').isDisabled(), 'Delete is enabled before the name is typed');
   await field(tab, 'Type the name of the node to confirm').fill('made');
   await tab.accessible();

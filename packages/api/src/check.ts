@@ -38,7 +38,8 @@ export function checkRequest(route: Route, raw: RawRequest): Record<keyof RawReq
 
 const bad = (detail: string): ProblemError => new ProblemError('BadRequest', detail.slice(0, detailLengthMax));
 
-function checked(part: string, schema: z.ZodType, value: unknown): unknown {
+/** Validates a value. Throws ProblemError BadRequest, which calls it `part`. */
+export function checked<T>(part: string, schema: z.ZodType<T>, value: unknown): T {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const issues = result.error.issues.slice(0, issuesShown);

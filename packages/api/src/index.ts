@@ -1,6 +1,6 @@
 // The HTTP API's routes and schemas. The console imports only types from here, so that zod stays out of its bundle.
 
-export { checkRequest } from './check.ts';
+export { checkRequest, checked } from './check.ts';
 export { openApiSteps, openApiText } from './openapi.ts';
 export { ProblemError, problemMediaType, problemOf } from './problem.ts';
 export type { Problem, ProblemCode, ProblemExtras } from './problem.ts';
@@ -13,6 +13,8 @@ export type { Operation } from './routes/data.ts';
 export type { Alert, Ensemble, Member, ReconfigPreview, Samples } from './routes/ensemble.ts';
 export type { Change, Decision, Txn } from './routes/history.ts';
 export type { Credentials, Me } from './routes/login.ts';
+export { exportedNode } from './routes/subtrees.ts';
+export type { ExportedNode, SubtreeChange } from './routes/subtrees.ts';
 export type { Child, Match } from './routes/tree.ts';
 export { streamEvents, topics } from './topics.ts';
 export type { EventData, EventName, Topic, TopicName, TopicText } from './topics.ts';

@@ -32,6 +32,8 @@ export interface Route {
   readonly query?: z.ZodObject;
   /** The schema of the JSON request body. */
   readonly body?: z.ZodType;
+  /** The room for data in the body, in bytes. Default: that for one node if the route writes, and else none. */
+  readonly bodyBytes?: number;
   /** A read whose response has an `ETag`. It takes `If-Match` and `If-None-Match`. */
   readonly tagged?: true;
   /** A write that takes `If-Match` and `If-None-Match`, and answers 412 with the current value when one fails. */

@@ -13,12 +13,14 @@ import { metaRoutes } from './routes/meta.ts';
 import { pastRoutes } from './routes/past.ts';
 import { sessionRoutes } from './routes/sessions.ts';
 import { settingRoutes } from './routes/settings.ts';
+import { subtreeRoutes } from './routes/subtrees.ts';
 import { treeRoutes } from './routes/tree.ts';
 
 export const routes = {
   ...loginRoutes,
   ...dataRoutes,
   ...treeRoutes,
+  ...subtreeRoutes,
   ...ensembleRoutes,
   ...historyRoutes,
   ...pastRoutes,

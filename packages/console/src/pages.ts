@@ -25,6 +25,7 @@ export const pages: readonly PageRow[] = [
   { id: 'search', group: 'data', load: async () => (await import('./search/page.tsx')).SearchPage },
   { id: 'space', group: 'data', load: async () => (await import('./space/page.tsx')).SpacePage },
   { id: 'recipes', group: 'data', load: async () => (await import('./recipes/page.tsx')).RecipesPage },
+  { id: 'services', group: 'data', load: async () => (await import('./services/page.tsx')).ServicesPage },
 
   // Pages about clients.
   {

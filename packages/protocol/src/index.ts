@@ -30,7 +30,9 @@ export { digestVersion } from './base/digest.ts';
 export type { DigestHalves } from './base/digest.ts';
 export { limits } from './base/limits.ts';
 export {
+  absolutePath,
   baseName,
+  below,
   isValidPath,
   parentPath,
   pathProblem,

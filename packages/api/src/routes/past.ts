@@ -106,7 +106,7 @@ const recovery = z.object({
   keptTotal: count,
 });
 
-const restorePlan = z
+export const restorePlan = z
   .object({
     id: z.string().describe('Identifies the steps and the versions that they expect; `POST /history/restore` takes it'),
     at: zxid,

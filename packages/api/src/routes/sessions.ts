@@ -44,7 +44,9 @@ export const sessionRoutes = {
         .min(1)
         .max(256)
         .optional()
-        .describe('A text that occurs in the id, the name, the address, an identity, a lost node or the kind of end'),
+        .describe(
+          'A text that occurs in the id, the name, the address, an identity, an owned or lost node or the kind of end',
+        ),
       ids: z
         .string()
         .regex(/^0x[0-9a-f]{1,16}(,0x[0-9a-f]{1,16}){0,499}$/, 'expected up to 500 session ids, separated by commas')

@@ -4,10 +4,11 @@ import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { editDistance } from '@corral/server/text';
+import { isRecord, parseJson } from '@corral/shell/json';
+import { writeAtomically } from '../lib/atomic-file.ts';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
-import { decodeFile, isRecord, located, parseJson } from '../lib/user-input.ts';
-import { writeAtomically } from '../lib/atomic-file.ts';
+import { decodeFile, located } from '../lib/user-input.ts';
 
 export interface SavedContext {
   readonly server: string;

@@ -1,5 +1,6 @@
+import { parseJson } from '@corral/shell/json';
 import { expect, it } from 'vitest';
-import { decodeFile, decodePem, parseJson } from './user-input.ts';
+import { decodeFile, decodePem } from './user-input.ts';
 
 it.each(['"b": NaN', '"b": [1,]', '// comment', "'b': 1", '"a": 2', '"b": 1 2'])(
   'names the line of %s in JSON',

@@ -5,9 +5,10 @@ import type { ZkErrorCode } from '@corral/client';
 import { AccessError, accessPath, accessSeal, parseAccess } from '@corral/core';
 import type { AccessDocument, AccessRole, Identity } from '@corral/core';
 import { encodeText } from '@corral/protocol';
-import { CodedError, UsageError } from '../lib/exit-codes.ts';
-import { decodeFile, parseJson } from '../lib/user-input.ts';
+import { parseJson } from '@corral/shell/json';
 import type { Task } from '../connection/with-client.ts';
+import { CodedError, UsageError } from '../lib/exit-codes.ts';
+import { decodeFile } from '../lib/user-input.ts';
 
 export type Change = (before: AccessDocument) => AccessDocument;
 

@@ -1,6 +1,7 @@
 // Reads a subtree into memory, for cp, mv, export, import, diff and sync.
 
 import type { Acl, CallOptions, Client, CreateOptions, Data, Stat } from '@corral/client';
+import { absolutePath, below } from '@corral/protocol';
 import { checkDataBytes, checkNodeCount } from './capacity.ts';
 import { isEphemeral } from './node-kind.ts';
 import { ifExists, inWindows, joined, walk } from './walk.ts';
@@ -27,10 +28,7 @@ export interface Copied {
   readonly hasRules?: boolean;
 }
 
-export const below = (top: string, path: string): string =>
-  top === '/' ? (path === '/' ? '' : path) : path.slice(top.length);
-export const absolutePath = (top: string, path: string): string =>
-  path === '' ? top : top === '/' ? path : `${top}${path}`;
+export { absolutePath, below };
 
 export const isWithin = (path: string, top: string): boolean =>
   path === top || path.startsWith(top === '/' ? '/' : `${top}/`);

@@ -1,6 +1,7 @@
+import { documentFormats } from '@corral/shell/export-format';
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { documentFormats, documentText, parseExport } from './export-format.ts';
+import { documentText, parseExport } from './export-format.ts';
 
 const parseDocument = async (text: string) => (await parseExport(text)).nodes;
 const rows = [{ path: '' }, { path: '/a', data: 'one\n# end of export\n' }, { path: '/b', data: 'two' }];

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { api, nullOn } from '../api/client.ts';
 import { SessionLink } from '../clients/link.tsx';
 import { formatCount, formatDuration } from '../format.ts';
-import { joined } from '../paths.ts';
+import { joined, shortName } from '../paths.ts';
 import { link } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { doubts, recipeNames, t } from '../strings/recipes.ts';
@@ -60,7 +60,6 @@ async function dataOf(parties: readonly Party[], signal: AbortSignal): Promise<M
 
 /** Refines the kind of a recipe by the data of its participants. */
 function nameOfKind({ kind, parties }: Recipe, data: readonly string[]): keyof typeof recipeNames {
-  if (kind === 'group' && data.some((text) => identityIn(text).isInstance)) return 'service';
   if (kind !== 'lock') return kind;
   // Corral's locks and elections both write this JSON, but their node names are alike only in kazoo's layout.
   const isCorralLock =
@@ -130,10 +129,10 @@ export function RecipeCard({ recipe, isDeadlocked, title }: RecipeCardProps) {
 
 function columnsFor({ kind }: Recipe, data: ReadonlyMap<string, string>): Column<Party>[] {
   const nameOf = ({ path }: Party) => {
-    const { name, isInstance } = identityIn(data.get(path) ?? '');
+    const name = identityIn(data.get(path) ?? '');
     // The member of a group is known by the name of its node, except in kazoo's Party.
-    const isNamed = kind === 'group' && !isInstance && !path.includes('__party__');
-    const whole = (isNamed || kind === 'queue' ? '' : name) || baseName(path);
+    const isNamed = kind === 'group' && !path.includes('__party__');
+    const whole = (isNamed || kind === 'queue' ? '' : name) || shortName(baseName(path));
     return whole.length > nameMax ? `${whole.slice(0, nameMax - 1)}…` : whole;
   };
   const hasToken = ({ state }: Party) => state === 'holds' || state === 'leads';

@@ -1,10 +1,10 @@
 // The Locks & queues page. Two searches find ephemerals and marker nodes, which recognize.ts classifies. barriers.ts adds the
 // barriers that only watches reveal.
 
-import type { Match, RouteInput } from '@corral/api';
 import { useState } from 'preact/hooks';
-import { api, can } from '../api/client.ts';
+import { can } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
+import { find, matchesMax } from '../api/find.ts';
 import { formatCount } from '../format.ts';
 import { linkWith, route, setParams } from '../router.ts';
 import { common } from '../strings/common.ts';
@@ -21,25 +21,8 @@ import { WaitForGraph } from './graph.tsx';
 import { isPlainParent, markPattern, recognize } from './recognize.ts';
 import { waitFor } from './wait-for.ts';
 
-/** A search ends after this many matches. */
-const matchesMax = 10_000;
 /** The refresh interval as a multiple of the scan time, so that a large tree is not scanned constantly. */
 const restFactor = 30;
-
-async function find(query: NonNullable<RouteInput<'GET /search'>['query']>, signal: AbortSignal) {
-  const found = { matches: [] as Match[], closed: 0, next: undefined as string | undefined };
-  do {
-    const { matches, closed, next } = await api(
-      'GET /search',
-      { query: { ...query, cursor: found.next, limit: 1000 } },
-      signal,
-    );
-    found.matches.push(...matches);
-    found.closed += closed;
-    found.next = next ?? undefined;
-  } while (found.next !== undefined && found.matches.length < matchesMax);
-  return found;
-}
 
 async function scan(path: string, signal: AbortSignal) {
   const begun = performance.now();

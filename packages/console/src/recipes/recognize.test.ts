@@ -59,14 +59,8 @@ describe('recognition', () => {
   });
 
   it('takes any data for a name', () => {
-    const names = [
-      '{"id":"a"}',
-      '10.0.0.1',
-      'null',
-      '{"id":7}',
-      '{"registrationTimeUTC":1,"address":{"toString":1},"port":2}',
-    ];
-    expect(names.map((data) => identityIn(data).name)).toEqual(['a', '10.0.0.1', 'null', '{"id":7}', ':2']);
+    const names = ['{"id":"a"}', '10.0.0.1', 'null', '{"id":7}'];
+    expect(names.map(identityIn)).toEqual(['a', '10.0.0.1', 'null', '{"id":7}']);
   });
 });
 

@@ -64,9 +64,9 @@ export const recipeOf = (path: string): readonly [RecipeKind, string] => placeOf
 /** True for the recipes whose children queue by sequence number. */
 export const hasWaitQueue = (kind: RecipeKind): boolean => kind === 'lock' || kind === 'rwLock' || kind === 'election';
 
-/** True for a mere parent of ephemeral nodes: no child is named like a kazoo party member or a service instance. */
+/** True for a mere parent of ephemeral nodes: no child is named like a kazoo party member. */
 export const isPlainParent = ({ kind, parties }: Recipe): boolean =>
-  kind === 'group' && !parties.some(({ path }) => /__party__|\/[\da-f]{8}-[\da-f-]{27}$/.test(path));
+  kind === 'group' && !parties.some(({ path }) => path.includes('__party__'));
 
 /** Returns the recipes that these ephemeral nodes and persistent marker nodes belong to, sorted by path. */
 export function recognize(ephemerals: readonly Match[], marked: readonly Match[]): Recipe[] {
@@ -128,16 +128,13 @@ function partiesOf(kind: RecipeKind, line: readonly Match[]): Party[] {
   return parties.sort((a, b) => Number(a.state === 'waits') - Number(b.state === 'waits'));
 }
 
-/** The client name in a node's data, and whether the data is a Curator service discovery instance. */
-export function identityIn(data: string): { readonly name: string; readonly isInstance: boolean } {
+/** The client name in a node's data. */
+export function identityIn(data: string): string {
   try {
-    const { id, address, port, sslPort, registrationTimeUTC } = JSON.parse(data) as Record<string, unknown>;
-    const plain = (value: unknown) => (typeof value === 'string' || typeof value === 'number' ? value : '');
-    if (registrationTimeUTC !== undefined)
-      return { name: `${plain(address ?? id)}:${plain(port ?? sslPort)}`, isInstance: true };
-    if (typeof id === 'string') return { name: id, isInstance: false };
+    const { id } = JSON.parse(data) as Record<string, unknown>;
+    if (typeof id === 'string') return id;
   } catch {
     // The data is not JSON: Curator writes an IP address, and kazoo whatever the application gives it.
   }
-  return { name: data, isInstance: false };
+  return data;
 }

@@ -13,7 +13,8 @@ import { space as t, t as search } from '../strings/search.ts';
 import { Breadcrumb } from '../ui/breadcrumb.tsx';
 import { Card, Facts, Notice, Page, Tabs, chosen } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
-import { Safe, visible } from '../ui/safe.tsx';
+import { NodeName } from '../ui/node-name.tsx';
+import { visible } from '../ui/safe.tsx';
 import { useSize } from '../ui/size.ts';
 import { Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
@@ -82,7 +83,7 @@ function columnsFor(
       title: t.subtree,
       cell: ({ name }) => (
         <a class="mono wraps" href={linkWith({ path: joined(path, name) })}>
-          <Safe text={name} max={400} />
+          <NodeName text={name} />
         </a>
       ),
     },

@@ -7,6 +7,7 @@ export const common = strings({
   empty: ['Nothing here.', '没有内容。'],
   retry: ['Try again', '重试'],
   close: ['Close', '关闭'],
+  back: ['Back', '返回'],
   cancel: ['Cancel', '取消'],
   save: ['Save', '保存'],
   refresh: ['Refresh', '刷新'],

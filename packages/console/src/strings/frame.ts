@@ -8,6 +8,7 @@ export const titles = strings({
   search: ['Search', '搜索'],
   space: ['Space', '空间'],
   recipes: ['Locks & queues', '锁与队列'],
+  services: ['Services', '服务'],
   sessions: ['Sessions', '会话'],
   watches: ['Watches', '监听'],
   log: ['Live log', '实时日志'],

@@ -73,11 +73,11 @@ export const t = strings({
   nothingToDo: ['There is nothing to restore.', '没有需要恢复的内容。'],
   atomic: [
     'One transaction. It fails if one of these nodes changes first.',
-    '在一个事务中完成。如果这些节点在此之前又被修改，恢复会失败。',
+    '在一个事务中完成。如果这些节点在此之前又被修改，操作会失败。',
   ],
   notAtomic: [
-    (count: string) => `This takes ${count} transactions. If it stops, restore again to apply the rest.`,
-    (count: string) => `需要 ${count} 个事务。如果中途停止，再次恢复即可完成剩余部分。`,
+    (count: string) => `This takes ${count} transactions. If it stops, repeat it to apply the rest.`,
+    (count: string) => `需要 ${count} 个事务。如果中途停止，再次执行即可完成剩余部分。`,
   ],
   skipped: [(count: string) => `Cannot be restored: ${count}`, (count: string) => `无法恢复：${count} 项`],
 });

@@ -87,7 +87,6 @@ export const recipeNames = strings({
   queue: ['queue', '队列'],
   barrier: ['double barrier', '双重屏障'],
   simpleBarrier: ['possible barrier', '可能是屏障'],
-  service: ['service', '服务'],
   group: ['group', '成员组'],
 });
 

@@ -2,22 +2,17 @@
 // add a <style> element, which the content security policy forbids.
 
 import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
-import { json } from '@codemirror/lang-json';
-import { HighlightStyle, bracketMatching, indentOnInput, syntaxHighlighting } from '@codemirror/language';
+import { bracketMatching, indentOnInput, syntaxHighlighting } from '@codemirror/language';
 import { lintGutter, setDiagnostics } from '@codemirror/lint';
-import { EditorState } from '@codemirror/state';
+import { Compartment, EditorState } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
-import { tags } from '@lezer/highlight';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../strings/tree.ts';
+import { useLoad } from '../ui/load.ts';
 import { hiddenCharacters } from '../ui/safe.tsx';
+import type { Format } from './formats.ts';
 import type { Position } from './json-error.ts';
-
-const colors = HighlightStyle.define([
-  { tag: tags.propertyName, color: 'var(--series-3)' },
-  { tag: tags.string, color: 'var(--good)' },
-  { tag: [tags.number, tags.bool, tags.null], color: 'var(--warn)' },
-]);
+import { colors, languageOf } from './syntax.ts';
 
 const theme = EditorView.theme({
   '&': { height: '48vh', fontSize: '0.8125rem' },
@@ -28,8 +23,23 @@ const theme = EditorView.theme({
   '.cm-specialChar': { background: 'var(--warn-soft)', color: 'var(--warn)' },
 });
 
+/** Chromium would keep the color of replaced text in a style attribute, which the content security policy forbids. */
+const typeOverSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== 'insertText' || data === null || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
+const grammar = new Compartment();
+
 const basics = [
   theme,
+  typeOverSelection,
+  syntaxHighlighting(colors),
+  bracketMatching(),
+  indentOnInput(),
   lineNumbers(),
   lintGutter(),
   history(),
@@ -41,19 +51,19 @@ const basics = [
 interface CodeEditorProps {
   readonly label: string;
   readonly text: string;
-  readonly isJson: boolean;
+  readonly format: Format;
   readonly error: Position | undefined;
   readonly onInput: (text: string) => void;
 }
 
-/** A text editor that takes the focus. Only `text` and `error` may change after the first render. */
-export function CodeEditor({ label, text, isJson, error, onInput }: CodeEditorProps) {
+/** A text editor that takes the focus. Only `text`, `format` and `error` may change after the first render. */
+export function CodeEditor({ label, text, format, error, onInput }: CodeEditorProps) {
   const box = useRef<HTMLDivElement>(null);
   const editor = useRef<EditorView>(null);
   useLayoutEffect(() => {
     const extensions = [
       basics,
-      isJson ? [json(), syntaxHighlighting(colors), bracketMatching(), indentOnInput()] : [],
+      grammar.of([]),
       EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
       EditorView.updateListener.of(({ docChanged, state }) => docChanged && onInput(state.doc.toString())),
     ];
@@ -62,6 +72,8 @@ export function CodeEditor({ label, text, isJson, error, onInput }: CodeEditorPr
     editor.current = view;
     return () => view.destroy();
   }, []);
+  const language = useLoad(() => languageOf(format), [format]).value;
+  useEffect(() => editor.current!.dispatch({ effects: grammar.reconfigure(language ?? []) }), [language]);
   useEffect(() => editor.current!.focus(), []);
   useLayoutEffect(() => {
     const view = editor.current!;

@@ -11,46 +11,36 @@ import { Notice, Tabs, chosen } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
 import { Loaded } from '../ui/states.tsx';
-import { Table } from '../ui/table.tsx';
-import {
-  bytesOf,
-  formatsOf,
-  guessFormat,
-  gunzip,
-  hexLines,
-  isJson,
-  jsonTokens,
-  properties,
-  unpackedMax,
-} from './formats.ts';
-import type { Format } from './formats.ts';
+import { download } from './download.ts';
+import { bytesOf, formatsOf, guessFormat, hexLines, jsonTokens } from './formats.ts';
+import type { Format, Token, Value } from './formats.ts';
 
 /** Bytes of node data shown until the user asks for the rest. */
 const partBytes = 16 << 10;
 /** JSON with more tokens than this is not highlighted, because each token becomes a DOM element. */
 const coloredMax = 5000;
+/** The same limit for the other formats, in characters. */
+const highlightedMax = 128 << 10;
 
-interface Content {
-  readonly bytes: Uint8Array<ArrayBuffer>;
-  readonly text: string;
+function Content({ value, format }: { readonly value: Value; readonly format: Format }) {
+  const bytes = useMemo(() => bytesOf(value), [value.data, value.encoding]);
+  if (format === 'gzip') return <Unpacked bytes={bytes} path={value.path ?? ''} />;
+  return format === 'json' ? <Json text={value.data!} /> : <Beginning bytes={bytes} format={format} />;
 }
 
-const views: Readonly<Record<Format, (content: Content) => ComponentChildren>> = {
-  text: ({ bytes }) => <Beginning bytes={bytes} show={textOf} />,
-  json: ({ text }) => <Json text={text} />,
-  properties: ({ text }) => <Properties text={text} />,
-  hex: ({ bytes }) => <Beginning bytes={bytes} show={hexLines} isTable />,
-  gzip: ({ bytes }) => <Unpacked bytes={bytes} />,
-};
-
 export function DataView({ node }: { readonly node: Node }) {
-  const content = useMemo(() => {
-    const bytes = bytesOf(node);
-    return { bytes, text: textOf(bytes), guess: guessFormat(node), formats: formatsOf(node) };
-  }, [node.data, node.encoding]);
+  const content = useMemo(() => ({ guess: guessFormat(node), formats: formatsOf(node) }), [node.data, node.encoding]);
   if (node.masked) return <Notice>{t.masked}</Notice>;
   if (!node.data) return <p class="muted">{t.noData}</p>;
-  const names = { text: t.text, json: 'JSON', properties: 'Properties', hex: 'Hex', gzip: 'gzip' };
+  const names = {
+    text: t.text,
+    json: 'JSON',
+    yaml: 'YAML',
+    xml: 'XML',
+    properties: 'Properties',
+    hex: 'Hex',
+    gzip: 'gzip',
+  };
   const options = Object.fromEntries(content.formats.map((one) => [one, names[one]])) as typeof names;
   const format = chosen('as', options, content.guess);
   return (
@@ -58,20 +48,14 @@ export function DataView({ node }: { readonly node: Node }) {
       <div class="row">
         <Tabs small label={t.format} param="as" options={options} fallback={content.guess} />
         <span class="grow" />
-        <button class="quiet" onClick={() => download(content.bytes, baseName(node.path) || 'root')}>
+        <button class="quiet" onClick={() => download(bytesOf(node), baseName(node.path) || 'root')}>
           {t.download}
         </button>
       </div>
       {format === 'text' && node.encoding === 'base64' && <Notice tone="warn">{t.notText}</Notice>}
-      {views[format](content)}
+      <Content value={node} format={format} />
     </>
   );
-}
-
-function download(bytes: Content['bytes'], name: string): void {
-  const href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  URL.revokeObjectURL(href);
 }
 
 function Box({ isTable, children }: { readonly isTable?: boolean | undefined; readonly children: ComponentChildren }) {
@@ -82,19 +66,18 @@ function Box({ isTable, children }: { readonly isTable?: boolean | undefined; re
   );
 }
 
-interface BeginningProps {
-  readonly bytes: Uint8Array;
-  readonly show: (bytes: Uint8Array) => string;
-  readonly isTable?: boolean;
-}
-
-function Beginning({ bytes, show, isTable }: BeginningProps) {
+function Beginning({ bytes, format }: { readonly bytes: Uint8Array; readonly format: Format }) {
   const [isAll, setAll] = useState(false);
   const isCut = !isAll && bytes.length > partBytes;
+  const part = isCut ? bytes.subarray(0, partBytes) : bytes;
   return (
     <>
-      <Box isTable={isTable}>
-        <Safe text={show(isCut ? bytes.subarray(0, partBytes) : bytes)} lines />
+      <Box isTable={format === 'hex'}>
+        {format === 'hex' || format === 'text' ? (
+          <Safe text={format === 'hex' ? hexLines(part) : textOf(part)} lines />
+        ) : (
+          <Highlighted text={textOf(part).replace(/^\ufeff|\r(?=\n)/g, '')} format={format} />
+        )}
       </Box>
       {isCut && (
         <div class="extent">
@@ -106,49 +89,42 @@ function Beginning({ bytes, show, isTable }: BeginningProps) {
   );
 }
 
+const colored = ([word, kind]: Token) =>
+  kind === undefined && !/[^ -~\n]/.test(word) ? (
+    word
+  ) : (
+    <span style={kind && { color: `var(--syntax-${kind})` }}>
+      <Safe text={word} lines />
+    </span>
+  );
+
+/** Shows plain text until the grammar has loaded. */
+function Highlighted({ text, format }: { readonly text: string; readonly format: Format }) {
+  const tokens = useLoad(
+    async () => (await import('./syntax.ts')).tokensOf(text.slice(0, highlightedMax), format),
+    [text, format],
+  ).value;
+  return (
+    <>
+      {tokens?.map(colored)}
+      <Safe text={tokens ? text.slice(highlightedMax) : text} lines />
+    </>
+  );
+}
+
 function Json({ text }: { readonly text: string }) {
   const tokens = useMemo(() => jsonTokens(text), [text]);
   if (tokens.length > coloredMax)
-    return <Beginning bytes={utf8(tokens.map(([word]) => word).join(''))} show={textOf} />;
-  return (
-    <Box>
-      {tokens.map(([word, kind]) =>
-        kind ? (
-          <span class={`json-${kind}`}>
-            <Safe text={word} />
-          </span>
-        ) : (
-          word
-        ),
-      )}
-    </Box>
-  );
+    return <Beginning bytes={utf8(tokens.map(([word]) => word).join(''))} format="text" />;
+  return <Box>{tokens.map(colored)}</Box>;
 }
 
-function Properties({ text }: { readonly text: string }) {
-  const [count, setCount] = useState(200);
-  const entries = useMemo(() => properties(text), [text]);
-  const cell = (part: string) => (
-    <code class="wraps">
-      <Safe text={part} max={2000} />
-    </code>
-  );
-  return (
-    <Table
-      label={t.data}
-      rows={entries.slice(0, count)}
-      total={entries.length}
-      more={count < entries.length ? () => setCount(count * 2) : undefined}
-      columns={[
-        { title: t.key, cell: ([key]) => cell(key) },
-        { title: t.value, cell: ([, value]) => cell(value) },
-      ]}
-    />
-  );
-}
-
-function Unpacked({ bytes }: Pick<Content, 'bytes'>) {
-  const unpacked = useLoad(() => gunzip(bytes), [bytes]);
+function Unpacked({ bytes, path }: { readonly bytes: Uint8Array<ArrayBuffer>; readonly path: string }) {
+  const unpacked = useLoad(async () => {
+    const { gunzip, unpackedMax } = await import('./gzip.ts');
+    const found = await gunzip(bytes);
+    return found && { ...found, unpackedMax, format: guessFormat({ ...found.value, path: path.replace(/\.gz$/, '') }) };
+  }, [bytes]);
   return (
     <Loaded of={unpacked}>
       {(found) =>
@@ -156,8 +132,9 @@ function Unpacked({ bytes }: Pick<Content, 'bytes'>) {
           <Notice tone="warn">{t.notGzip}</Notice>
         ) : (
           <>
-            {!found.isWhole && <Notice tone="warn">{t.unpackedPart(formatBytes(unpackedMax))}</Notice>}
-            {isJson(found.text) ? <Json text={found.text} /> : <Beginning bytes={utf8(found.text)} show={textOf} />}
+            {!found.isWhole && <Notice tone="warn">{t.unpackedPart(formatBytes(found.unpackedMax))}</Notice>}
+            {/* Only one layer is unpacked, because a gzip file can contain itself. */}
+            <Content value={found.value} format={found.format === 'gzip' ? 'hex' : found.format} />
           </>
         )
       }

@@ -1,21 +1,21 @@
-// The details of a node: its Stat, children, watchers and quota.
+// The details of a node: its Stat, watchers and quota.
 
 import type { Node } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
 import { limitsPath, noLimit, parseQuota, statsPath } from '@corral/shell';
 import type { ComponentChildren } from 'preact';
 import { api, nullOn } from '../api/client.ts';
-import { useLive, useRefresh } from '../api/events.ts';
+import { useRefresh } from '../api/events.ts';
 import { SessionLink } from '../clients/link.tsx';
 import { formatBytes, formatCount, formatDuration, formatTime } from '../format.ts';
-import { joined, lineage } from '../paths.ts';
+import { decodedName, lineage } from '../paths.ts';
 import { common } from '../strings/common.ts';
-import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
 import { kinds as watchKinds } from '../strings/watches.ts';
 import { Ago } from '../ui/ago.tsx';
 import { Facts, PathLink } from '../ui/layout.tsx';
 import { useLoad, usePaged } from '../ui/load.ts';
+import { Safe } from '../ui/safe.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
 import { PagedTable, Table } from '../ui/table.tsx';
 
@@ -23,7 +23,9 @@ interface At {
   readonly path: string;
 }
 
-export function StatView({ node: { stat, ttlMs } }: { readonly node: Node }) {
+export function StatView({ node: { path, stat, ttlMs } }: { readonly node: Node }) {
+  const stored = baseName(path);
+  const isEncoded = decodedName(stored) !== stored;
   const when = (time: number) =>
     time === 0 ? (
       '–'
@@ -51,39 +53,24 @@ export function StatView({ node: { stat, ttlMs } }: { readonly node: Node }) {
           [t.aclVersion, stat.aversion],
           stat.ephemeralOwner !== null && [t.owner, <SessionLink id={stat.ephemeralOwner} />],
           ttlMs !== undefined && ['TTL', formatDuration(ttlMs)],
+          isEncoded && [
+            t.decodedName,
+            <code>
+              <Safe text={decodedName(stored)} max={8000} />
+            </code>,
+          ],
+          isEncoded && [
+            t.storedName,
+            <details>
+              <summary>{t.showAll}</summary>
+              <code>
+                <Safe text={stored} />
+              </code>
+            </details>,
+          ],
         ]}
       />
     </>
-  );
-}
-
-export function ChildrenView({ path }: At) {
-  const list = usePaged(
-    async (cursor, signal) => {
-      const { children, next, total } = await api(
-        'GET /tree',
-        { query: { path, cursor, order: 'natural', include: 'stat' } },
-        signal,
-      );
-      return { items: children, next, total };
-    },
-    [path],
-  );
-  useLive('tree', list.reload, [path]);
-  return (
-    <PagedTable
-      of={list}
-      label={t.children}
-      empty={t.noChildren}
-      keyOf={({ name }) => name}
-      columns={[
-        { title: t.name, cell: ({ name }) => <PathLink path={joined(path, name)} text={name} /> },
-        { title: t.kind, cell: ({ kind }) => kind && kinds[kind] },
-        { title: t.size, numeric: true, cell: ({ stat }) => stat && formatBytes(stat.dataLength) },
-        { title: t.children, numeric: true, cell: ({ stat }) => stat && formatCount(stat.numChildren) },
-        { title: t.modified, numeric: true, cell: ({ stat }) => stat && <Ago time={stat.mtime} /> },
-      ]}
-    />
   );
 }
 

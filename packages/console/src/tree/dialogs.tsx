@@ -4,24 +4,27 @@ import { baseName, parentPath } from '@corral/protocol';
 import { useRef, useState } from 'preact/hooks';
 import { api, tagOf } from '../api/client.ts';
 import { formatCount } from '../format.ts';
-import { joined } from '../paths.ts';
+import { decodedName, joined, shortPath } from '../paths.ts';
 import { go, linkWith } from '../router.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
 import { Dialog, FormDialog } from '../ui/dialog.tsx';
 import { Field, Notice } from '../ui/layout.tsx';
 import { useLoad, useUnmountSignal } from '../ui/load.ts';
-import type { NodeDialogProps } from './editor.tsx';
 import { visible } from '../ui/safe.tsx';
 import { Loaded, Loading, NotLoaded } from '../ui/states.tsx';
 import { parseAclLines } from './acl.tsx';
+import type { NodeDialogProps } from './editor.tsx';
 
 /** Loads the editor's code, then opens it. */
 export function EditDialog(props: NodeDialogProps) {
-  const code = useLoad(() => import('./editor.tsx'), []);
-  if (code.value) return <code.value.Editor {...props} />;
+  const code = useLoad(async () => {
+    const { Editor, opened } = await import('./editor.tsx');
+    return { Editor, node: await opened(props.node) };
+  }, []);
+  if (code.value) return <code.value.Editor {...props} node={code.value.node} />;
   return (
-    <Dialog wide title={t.editTitle(visible(props.node.path))} onClose={props.onClose}>
+    <Dialog wide title={t.editTitle(visible(shortPath(props.node.path)))} onClose={props.onClose}>
       {code.error === undefined ? <Loading /> : <NotLoaded />}
     </Dialog>
   );
@@ -104,10 +107,10 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
     await api('DELETE /node', { query: { path }, ifMatch: tagOf(stat) }, stop);
     go(linkWith({ path: parentPath(path) }), { replace: true });
   };
-  const isConfirmed = isLeaf || (size.value !== undefined && typed === visible(baseName(path)));
+  const isConfirmed = isLeaf || (size.value !== undefined && typed === visible(decodedName(baseName(path))));
   return (
     <FormDialog
-      title={t.deleteTitle(visible(path))}
+      title={t.deleteTitle(visible(shortPath(path)))}
       verb={t.delete}
       danger
       disabled={!isConfirmed}

@@ -3,6 +3,8 @@
 import type { Node } from '@corral/api';
 import { useMemo, useState } from 'preact/hooks';
 import { api, isProblem, tagOf } from '../api/client.ts';
+import { shortPath } from '../paths.ts';
+import { route } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { t } from '../strings/tree.ts';
 import { Dialog } from '../ui/dialog.tsx';
@@ -18,13 +20,30 @@ import { hasMarkers, merged } from './diff.ts';
 import type { Chunk } from './diff.ts';
 import { bodyOf, draftOf, formOf, isBase64 } from './draft.ts';
 import type { Form } from './draft.ts';
-import { formatJson, guessFormat, isJson } from './formats.ts';
+import { bytesOf, formatJson, formatsOf, guessFormat, isJson } from './formats.ts';
+import type { Format } from './formats.ts';
+import { gunzip, gzip } from './gzip.ts';
 import { jsonErrorIn } from './json-error.ts';
 
 /** A dialog about a node, as the node was when the dialog opened. */
 export interface NodeDialogProps {
   readonly node: Node;
   readonly onClose: () => void;
+}
+
+/** A node whose data is the content of its gzip value, if `isPacked`. */
+type Opened = Node & { readonly isPacked?: boolean };
+
+/** A value that is damaged, binary, or over the limit stays packed, so that saving cannot lose a part of it. */
+export async function opened(node: Node): Promise<Opened> {
+  const found = guessFormat(node) === 'gzip' ? await gunzip(bytesOf(node)) : null;
+  return found?.isWhole && found.value.encoding === 'utf8' ? { ...node, ...found.value, isPacked: true } : node;
+}
+
+/** The format that the user has chosen for a text without a recognized one. */
+function chosenFormat(node: Node): Format {
+  const guess = guessFormat(node);
+  return (guess === 'text' && formatsOf(node).find((one) => one === route.value.params['as'])) || guess;
 }
 
 /** Writes the data if the node is unchanged since `base`. On a conflict, resolves to the current node instead. */
@@ -42,16 +61,17 @@ async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promi
   }
 }
 
-export function Editor({ node, onClose }: NodeDialogProps) {
+export function Editor({ node, onClose }: NodeDialogProps & { readonly node: Opened }) {
   const [form, setForm] = useState(() => formOf(node));
-  const [base, setBase] = useState(node);
+  const [base, setBase] = useState<Opened>(node);
   const [text, setText] = useState(() => draftOf(node));
   const [theirs, setTheirs] = useState<Node | undefined>(undefined);
   const action = useAction();
   const saveOver = (expected: Node) =>
     action.run(async () => {
-      const other = await compareAndSet(expected, bodyOf(form, text));
-      if (other) setTheirs(other);
+      const body = bodyOf(form, text);
+      const other = await compareAndSet(expected, base.isPacked ? await gzip(body) : body);
+      if (other) setTheirs(await opened(other));
       else onClose();
     });
   const leave = () => (text === draftOf(base) || confirm(t.discard)) && onClose();
@@ -75,14 +95,14 @@ export function Editor({ node, onClose }: NodeDialogProps) {
     );
   }
   return (
-    <Dialog key="edit" wide title={t.editTitle(visible(node.path))} onClose={leave}>
+    <Dialog key="edit" wide title={t.editTitle(visible(shortPath(node.path)))} onClose={leave}>
       <Draft {...{ base, text, setText, form, setForm, action }} onSave={() => saveOver(base)} onCancel={leave} />
     </Dialog>
   );
 }
 
 interface DraftProps {
-  readonly base: Node;
+  readonly base: Opened;
   readonly text: string;
   readonly form: Form;
   readonly action: Action;
@@ -95,6 +115,7 @@ interface DraftProps {
 /** The two steps of an edit. The editor is only hidden during the review, so that it keeps its undo history. */
 function Draft({ base, text, form, action, setText, setForm, onSave, onCancel }: DraftProps) {
   const [isReviewing, setReviewing] = useState(false);
+  const format = useMemo(() => chosenFormat(base), [base]);
   const wasJson = useMemo(() => guessFormat(base) === 'json', [base]);
   const wasCompact = useMemo(() => form === 'compactJson', []);
   const expectsJson = form !== 'base64' && (wasJson || /^\s*\{\s*"/.test(text));
@@ -108,7 +129,7 @@ function Draft({ base, text, form, action, setText, setForm, onSave, onCancel }:
     <div class="stack">
       <div class="stack" hidden={isReviewing}>
         <div class="row">
-          <span class="grow muted">{label}</span>
+          <span class="grow muted">{base.isPacked ? t.dataGzip : label}</span>
           {wasCompact && (
             <label>
               <input type="checkbox" checked={isCompact} onChange={() => setForm(isCompact ? 'utf8' : 'compactJson')} />{' '}
@@ -121,7 +142,7 @@ function Draft({ base, text, form, action, setText, setForm, onSave, onCancel }:
             </button>
           )}
         </div>
-        <CodeEditor label={label} text={text} isJson={expectsJson || text === ''} error={error} onInput={setText} />
+        <CodeEditor label={label} text={text} format={expectsJson ? 'json' : format} error={error} onInput={setText} />
       </div>
       {isReviewing && <DataDiff before={base} after={bodyOf(form, text)} />}
       {obstacle && <Notice tone="bad">{obstacle}</Notice>}
@@ -130,7 +151,7 @@ function Draft({ base, text, form, action, setText, setForm, onSave, onCancel }:
       <div class="row end">
         <span class="grow muted">{t.basedOn(base.stat.version)}</span>
         <button onClick={isReviewing ? () => setReviewing(false) : onCancel}>
-          {isReviewing ? t.backToEditor : common.cancel}
+          {isReviewing ? common.back : common.cancel}
         </button>
         <button
           class={error ? (isReviewing ? 'danger' : undefined) : 'primary'}

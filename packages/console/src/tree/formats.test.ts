@@ -1,7 +1,8 @@
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compactJson, formatJson, guessFormat, gunzip, properties, unpackedMax } from './formats.ts';
+import { compactJson, formatJson, guessFormat, bytesOf } from './formats.ts';
+import { gunzip, gzip, unpackedMax } from './gzip.ts';
 
 it('lays out JSON as JSON.stringify does, but keeps large numbers and repeated keys', () => {
   fc.assert(
@@ -27,18 +28,29 @@ it('guesses the format', () => {
   expect(guessFormat({ data: gzipSync('x').toString('base64'), encoding: 'base64' })).toBe('gzip');
 });
 
-it('reads properties with comments, colons and continued lines', () => {
-  expect(properties('! no\na : 1\nb\\=c=x\\\n   y\nalone')).toEqual([
-    ['a', '1'],
-    ['b\\=c', 'xy'],
-    ['alone', ''],
-  ]);
+it.each([
+  ['yaml', '# pool\nserver:\n  port: 80\nlist:\n- a\n'],
+  ['yaml', `---\n${'key: value\n'.repeat(1000)}`],
+  ['xml', '<?xml version="1.0"?>\n<a b="c"/>\n'],
+  ['properties', 'hosts[0]=a\n名称 = b: c\n'],
+  ['text', 'Note: two lines\nof prose'],
+  ['text', 'host:2181\nother:2181'],
+])('recognizes %s, also with a byte order mark and CRLF (%#)', (format, text) => {
+  for (const data of [text, `\ufeff${text.replaceAll('\n', '\r\n')}`])
+    expect(guessFormat({ data, encoding: 'utf8' })).toBe(format);
+});
+
+it('packs what it has unpacked to the same content', async () => {
+  for (const content of [Buffer.from('\ufeff界\r\n'), Buffer.of(0xff, 0)]) {
+    const { value } = (await gunzip(new Uint8Array(gzipSync(content))))!;
+    expect(gunzipSync(bytesOf(await gzip(value)))).toEqual(content);
+  }
 });
 
 it('unpacks gzip up to its bound and no further', async () => {
   const unpack = (size: number) => gunzip(new Uint8Array(gzipSync('x'.repeat(size))));
   expect((await unpack(unpackedMax))?.isWhole).toBe(true);
   const cut = await unpack(unpackedMax + 1);
-  expect([cut?.isWhole, cut?.text.length]).toEqual([false, unpackedMax]);
+  expect([cut?.isWhole, cut?.value.data?.length]).toEqual([false, unpackedMax]);
   expect(await gunzip(Uint8Array.of(0x1f, 0x8b, 1, 2, 3))).toBeNull();
 });

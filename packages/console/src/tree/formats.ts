@@ -1,9 +1,9 @@
 // Detects and decodes the formats of node data.
 
 import type { Node } from '@corral/api';
-import { fromBase64, textOf, utf8 } from '@corral/shell';
+import { fromBase64, utf8 } from '@corral/shell';
 
-export type Format = 'text' | 'json' | 'properties' | 'hex' | 'gzip';
+export type Format = 'text' | 'json' | 'yaml' | 'xml' | 'properties' | 'hex' | 'gzip';
 
 export const bytesOf = ({ data, encoding }: Pick<Node, 'data' | 'encoding'>): Uint8Array<ArrayBuffer> =>
   encoding === 'utf8' ? utf8(data ?? '') : fromBase64(data ?? '');
@@ -17,20 +17,38 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Guesses the display format of a node's data. */
-export function guessFormat({ data, encoding }: Pick<Node, 'data' | 'encoding'>): Format {
+/** Data, with the path of its node if it has one. */
+export type Value = Pick<Node, 'data' | 'encoding'> & { readonly path?: string };
+
+/** Characters from which a text format is guessed. */
+const sampleLength = 4096;
+
+/** Guesses the display format of a node's data, from its content and from an extension in its name. */
+export function guessFormat({ data, encoding, path = '' }: Value): Format {
   const text = data ?? '';
   if (encoding === 'base64') return text.startsWith('H4sI') ? 'gzip' : 'hex';
   if (text.includes('\0')) return 'hex';
   if (/^\s*[[{]/.test(text) && isJson(text)) return 'json';
+  const extension = /\.(ya?ml|xml|properties)$/.exec(path)?.[1];
+  if (extension !== undefined) return extension.replace('yml', 'yaml') as Format;
+  if (/^\s*<[?!\p{L}_]/u.test(text) && text.trimEnd().endsWith('>')) return 'xml';
   const lines = propertyLines(text);
-  return lines.length > 1 && lines.every((line) => /^[\w.-]+\s*=/.test(line)) ? 'properties' : 'text';
+  if (lines.length > 1 && lines.every((line) => /^[\p{L}\d_.[\]-]+\s*=/u.test(line))) return 'properties';
+  return lines.length > 1 && isYaml(text) ? 'yaml' : 'text';
+}
+
+/** True if every unindented line starts an entry of a map or a list, or a document. */
+function isYaml(text: string): boolean {
+  const sample = text.length > sampleLength ? text.slice(0, text.lastIndexOf('\n', sampleLength) + 1) : text;
+  const outer = sample.trimStart().match(/^[^\s#].*/gm);
+  return outer?.every((line) => /^(---|\.\.\.|%YAML|-|[^\s=]+:)(\s|$)/.test(line)) === true;
 }
 
 /** The formats that can show a node's data. */
-export function formatsOf(node: Pick<Node, 'data' | 'encoding'>): Format[] {
+export function formatsOf(node: Value): Format[] {
   const guess = guessFormat(node);
-  return guess === 'text' || guess === 'hex' ? ['text', 'hex'] : [guess, 'text', 'hex'];
+  if (guess === 'text') return ['text', 'yaml', 'xml', 'properties', 'hex'];
+  return guess === 'hex' ? ['text', 'hex'] : [guess, 'text', 'hex'];
 }
 
 /** Sixteen bytes per line: the offset, the bytes in hex, and the printable ones as text. */
@@ -43,8 +61,8 @@ export function hexLines(bytes: Uint8Array): string {
   }).join('\n');
 }
 
-/** A piece of laid-out JSON, with the class that colors it. */
-export type Token = readonly [text: string, kind?: 'key' | 'string' | 'literal'];
+/** A piece of text, with the kind that colors it. */
+export type Token = readonly [text: string, kind?: 'key' | 'string' | 'literal' | 'comment'];
 
 /** Deeper levels are indented no further, so that the layout of [[[[… does not grow with the square of its length. */
 const indentMax = 20;
@@ -82,39 +100,3 @@ const propertyLines = (text: string): string[] =>
     .split(/\r?\n/)
     .map((line) => line.trim())
     .filter((line) => !/^([#!]|$)/.test(line));
-
-/** The entries of a Java properties file, with their escapes as they are written. */
-export const properties = (text: string): (readonly [key: string, value: string])[] =>
-  propertyLines(text).map((line) => {
-    const [, key, value] = /^((?:\\.|[^=:\s])*)\s*[=:]?\s*(.*)$/s.exec(line)!;
-    return [key, value];
-  });
-
-/** Limit on decompressed bytes, because a megabyte of gzip can expand to a gigabyte. */
-export const unpackedMax = 1 << 20;
-
-/** Unpacks at most `unpackedMax` bytes; null when the data is not gzip. */
-export async function gunzip(bytes: Uint8Array<ArrayBuffer>): Promise<{ text: string; isWhole: boolean } | null> {
-  const unpacker = new DecompressionStream('gzip');
-  const [writer, reader] = [unpacker.writable.getWriter(), unpacker.readable.getReader()];
-  // Feeds small slices to bound memory: the stream inflates a whole slice before backpressure applies.
-  const feed = async () => {
-    for (let at = 0; at < bytes.length; at += 1024) await writer.write(bytes.subarray(at, at + 1024));
-    await writer.close();
-  };
-  feed().catch(() => undefined);
-  const unpacked = new Uint8Array(unpackedMax);
-  try {
-    for (let size = 0; ;) {
-      const { done, value } = await reader.read();
-      if (done) return { text: textOf(unpacked.subarray(0, size)), isWhole: true };
-      unpacked.set(value.subarray(0, unpackedMax - size), size);
-      size += value.length;
-      if (size <= unpackedMax) continue;
-      await reader.cancel();
-      return { text: textOf(unpacked), isWhole: false };
-    }
-  } catch {
-    return null;
-  }
-}

@@ -5,6 +5,7 @@ import { pathProblem } from '@corral/protocol';
 import { useState } from 'preact/hooks';
 import { api, can, nullOn } from '../api/client.ts';
 import { useLive } from '../api/events.ts';
+import { isKept } from '../paths.ts';
 import { LockQueue } from '../recipes/lock-queue.tsx';
 import { link, route } from '../router.ts';
 import { titles } from '../strings/frame.ts';
@@ -15,10 +16,13 @@ import { Badge, Page, Tabs, chosen } from '../ui/layout.tsx';
 import { reloadAll, useLoad } from '../ui/load.ts';
 import { Empty, Loaded, Problem } from '../ui/states.tsx';
 import { AclView } from './acl.tsx';
+import { ChildrenView } from './children.tsx';
 import { DataView } from './data-view.tsx';
-import { ChildrenView, QuotaView, StatView, WatchersView } from './details.tsx';
-import { CreateDialog, DeleteDialog, EditDialog } from './dialogs.tsx';
+import { QuotaView, StatView, WatchersView } from './details.tsx';
+import { CreateDialog, EditDialog } from './dialogs.tsx';
 import { HistoryView } from './history/view.tsx';
+import { ExportDialog } from './transfer/export.tsx';
+import { CopyDialog, ImportDialog, PlannedDeleteDialog } from './transfer/writes.tsx';
 import { TreeView } from './tree-view.tsx';
 import './tree.css';
 
@@ -42,14 +46,26 @@ export function TreePage() {
   );
 }
 
-const dialogs = { edit: EditDialog, create: CreateDialog, delete: DeleteDialog };
+interface Opened {
+  readonly name: 'edit' | 'create' | 'export' | 'import' | 'copy' | 'move' | 'delete';
+  readonly node: Node;
+  /** The selected children. Without them, the action is on the node itself. */
+  readonly names?: string[];
+}
+
+function NodeDialog({ name, ...props }: Opened & { readonly onClose: () => void }) {
+  if (name === 'edit') return <EditDialog {...props} />;
+  if (name === 'create') return <CreateDialog {...props} />;
+  if (name === 'export') return <ExportDialog {...props} />;
+  if (name === 'import') return <ImportDialog {...props} />;
+  return name === 'delete' ? <PlannedDeleteDialog {...props} /> : <CopyDialog action={name} {...props} />;
+}
 
 function NodePanel({ path }: { readonly path: string }) {
   const node = useLoad((signal) => nullOn(api('GET /node', { query: { path } }, signal), 'NoNode'), [path]);
   useLive('tree', node.reload, [path]);
   // A dialog keeps the node as it was when the dialog opened, whatever happens to it meanwhile.
-  const [open, setOpen] = useState<{ readonly name: keyof typeof dialogs; readonly node: Node } | undefined>(undefined);
-  const Dialog = open && dialogs[open.name];
+  const [open, setOpen] = useState<Opened | undefined>(undefined);
   const close = () => {
     setOpen(undefined);
     reloadAll();
@@ -67,7 +83,7 @@ function NodePanel({ path }: { readonly path: string }) {
           {found && <Badge tone={found.kind === 'persistent' ? 'plain' : 'accent'}>{kinds[found.kind]}</Badge>}
           {found === null && <Badge tone="warn">{t.absent}</Badge>}
         </div>
-        {found && can('write') && <Buttons node={found} onClick={(name) => setOpen({ name, node: found })} />}
+        {found && <Buttons node={found} onClick={(name) => setOpen({ name, node: found })} />}
       </div>
       <Tabs label={t.views} param="view" options={views} />
       {found === null && view !== 'history' && (
@@ -89,22 +105,37 @@ function NodePanel({ path }: { readonly path: string }) {
           }
         </Loaded>
       )}
-      {found !== null && view === 'children' && <ChildrenView path={path} />}
+      {found !== null && view === 'children' && (
+        <ChildrenView path={path} onAction={(name, names) => found && setOpen({ name, node: found, names })} />
+      )}
       {found !== null && view === 'acl' && <AclView path={path} />}
       {found !== null && view === 'quota' && <QuotaView path={path} />}
       {view === 'watchers' && <WatchersView path={path} />}
-      {Dialog && <Dialog node={open.node} onClose={close} />}
+      {open && <NodeDialog {...open} onClose={close} />}
     </section>
   );
 }
 
-function Buttons({ node, onClick }: { readonly node: Node; readonly onClick: (name: keyof typeof dialogs) => void }) {
-  const isKept = /^\/(zookeeper(\/(config|quota))?)?$/.test(node.path);
+function Buttons({ node, onClick }: { readonly node: Node; readonly onClick: (name: Opened['name']) => void }) {
+  const [isLasting, isRemovable] = [node.kind !== 'ephemeral', !isKept(node.path)];
+  const offered: Record<Opened['name'], boolean> = {
+    edit: !node.masked,
+    create: isLasting,
+    copy: isLasting && isRemovable,
+    move: isLasting && isRemovable,
+    export: isLasting,
+    import: isLasting,
+    delete: isRemovable,
+  };
   return (
     <div class="row">
-      {!node.masked && <button onClick={() => onClick('edit')}>{t.edit}</button>}
-      {node.kind !== 'ephemeral' && <button onClick={() => onClick('create')}>{t.newChild}</button>}
-      {!isKept && <button onClick={() => onClick('delete')}>{t.delete}</button>}
+      {(Object.keys(offered) as Opened['name'][])
+        .filter((name) => offered[name] && (name === 'export' || can('write')))
+        .map((name) => (
+          <button key={name} onClick={() => onClick(name)}>
+            {t[name === 'create' ? 'newChild' : name]}
+          </button>
+        ))}
     </div>
   );
 }

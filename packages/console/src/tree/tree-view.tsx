@@ -5,12 +5,14 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { api, isProblem } from '../api/client.ts';
 import { useEvents, useRefresh } from '../api/events.ts';
 import { formatCount } from '../format.ts';
+import { shortName } from '../paths.ts';
 import { go, linkWith, route, setParams } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Badge } from '../ui/layout.tsx';
+import { NodeName } from '../ui/node-name.tsx';
 import { Safe, visible } from '../ui/safe.tsx';
 import { VirtualList } from '../ui/virtual-list.tsx';
 import { Outline } from './outline.ts';
@@ -19,14 +21,22 @@ import type { List, OutlineRow } from './outline.ts';
 /** Most expanded nodes that get live updates (an event stream allows 100 subscriptions). All other nodes are polled. */
 const liveBranchesMax = 90;
 const slowRefreshMs = 15_000;
+const filterLengthMax = 256;
 
 const idOf = (path: string): string => `node-${encodeURIComponent(path)}`;
 
 /** Lists children, treating a deleted node as empty. Its own row disappears when its parent is reloaded. */
-const list: List = (query) =>
+const listStored: List = (query) =>
   api('GET /tree', { query: { ...query, order: 'natural' } }).catch((error: unknown) =>
     isProblem(error, 'NoNode') ? { children: [], offset: 0, total: 0, next: null } : Promise.reject(error),
   );
+
+/** Names appear decoded, so a filter that finds nothing is tried percent-encoded. */
+const list: List = async (query) => {
+  const found = await listStored(query);
+  const filter = query.filter && encodeURIComponent(query.filter).slice(0, filterLengthMax);
+  return found.total > 0 || filter === query.filter ? found : listStored({ ...query, filter });
+};
 
 function useOutline(): Outline {
   const outline = useMemo(() => new Outline(list), []);
@@ -122,7 +132,7 @@ function ChildFilter({ nearest }: { readonly nearest: string }) {
       aria-label={label}
       placeholder={label}
       spellcheck={false}
-      maxLength={256}
+      maxLength={filterLengthMax}
       value={filter}
       onInput={({ currentTarget: { value } }) => setParams({ filter: value, in: value && branch })}
     />
@@ -131,6 +141,7 @@ function ChildFilter({ nearest }: { readonly nearest: string }) {
 
 /** A name that does not fit is cut before its sequence number, which is what tells it from its siblings. */
 function Name({ text }: { readonly text: string }) {
+  if (shortName(text) !== text) return <NodeName text={text} />;
   const sequence = /\d{10}$/.exec(text)?.[0] ?? '';
   return (
     <>

@@ -4,7 +4,7 @@ import { baseName } from '@corral/protocol';
 import { lineage } from '../paths.ts';
 import { linkWith } from '../router.ts';
 import { common } from '../strings/common.ts';
-import { Safe } from './safe.tsx';
+import { NodeName } from './node-name.tsx';
 
 /** Shows a znode path as links to its ancestors. Each link sets the current page's `path` URL parameter. */
 export function Breadcrumb({ path }: { readonly path: string }) {
@@ -14,7 +14,7 @@ export function Breadcrumb({ path }: { readonly path: string }) {
         <>
           {depth > 1 && '/'}
           <a href={linkWith({ path: step })} aria-current={step === path ? 'location' : undefined}>
-            <Safe text={depth === 0 ? '/' : baseName(step)} max={400} />
+            <NodeName text={depth === 0 ? '/' : baseName(step)} />
           </a>
         </>
       ))}

@@ -47,16 +47,29 @@ interface FormDialogProps extends DialogProps {
   readonly verb: string;
   readonly danger?: boolean;
   readonly disabled?: boolean;
+  /** Adds a button that returns to the previous step. */
+  readonly onBack?: (() => void) | undefined;
+  /** Replaces `onClose` after a successful submit, in a dialog that leads to another. */
+  readonly onDone?: () => void;
   /** Runs on submit. The dialog closes on success, and shows the error on failure. */
   readonly onSubmit: () => Promise<unknown>;
 }
 
 /** A dialog that asks before it does something: its content, Cancel, and one button. */
-export function FormDialog({ verb, danger, disabled = false, onSubmit, children, ...dialog }: FormDialogProps) {
+export function FormDialog({
+  verb,
+  danger,
+  disabled = false,
+  onSubmit,
+  onBack,
+  onDone,
+  children,
+  ...dialog
+}: FormDialogProps) {
   const action = useAction();
   const submit = (event: Event) => {
     event.preventDefault();
-    action.run(() => onSubmit().then(dialog.onClose));
+    action.run(() => onSubmit().then(onDone ?? dialog.onClose));
   };
   return (
     <Dialog {...dialog}>
@@ -64,6 +77,11 @@ export function FormDialog({ verb, danger, disabled = false, onSubmit, children,
         {children}
         <Problem error={action.error} />
         <div class="row end">
+          {onBack && (
+            <button type="button" onClick={onBack}>
+              {common.back}
+            </button>
+          )}
           <button type="button" onClick={dialog.onClose}>
             {common.cancel}
           </button>

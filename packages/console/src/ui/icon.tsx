@@ -6,6 +6,7 @@ const paths = {
   search: 'M4 10.5a6.5 6.5 0 1 0 13 0 6.5 6.5 0 1 0-13 0M15.5 15.5 21 21',
   space: 'M3 4h18v16H3zM12 4v16M12 13h9M17 13v7',
   recipes: 'M5 11h14v10H5zM8 11V7a4 4 0 0 1 8 0v4M12 15v2',
+  services: 'M4 4h16v6H4zM4 14h16v6H4zM8 7h.1M8 17h.1',
   sessions: 'M8 8a4 4 0 1 0 8 0 4 4 0 1 0-8 0M4 21c0-8 16-8 16 0',
   watches: 'M2 12c5-9 15-9 20 0-5 9-15 9-20 0M9 12a3 3 0 1 0 6 0 3 3 0 1 0-6 0',
   log: 'M4 6h1M9 6h11M4 12h1M9 12h11M4 18h1M9 18h7',

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { link, linkWith, route, setParams } from '../router.ts';
 import { common } from '../strings/common.ts';
-import { Safe } from './safe.tsx';
+import { NodeName } from './node-name.tsx';
 
 interface SectionProps {
   readonly title: ComponentChildren;
@@ -143,7 +143,7 @@ export function Field({ label, children }: { readonly label: string; readonly ch
 export function PathLink({ path, text = path }: { readonly path: string; readonly text?: string }) {
   return (
     <a class="mono wraps" href={link('tree', { path })}>
-      <Safe text={text} max={400} />
+      <NodeName text={text} />
     </a>
   );
 }

@@ -28,7 +28,11 @@ export function Problem({ error, retry }: { readonly error: unknown; readonly re
       <span class="grow">
         <Safe text={error instanceof Error ? error.message : common.failed} lines max={2000} />
       </span>
-      {retry && <button onClick={retry}>{common.retry}</button>}
+      {retry && (
+        <button type="button" onClick={retry}>
+          {common.retry}
+        </button>
+      )}
     </div>
   );
 }

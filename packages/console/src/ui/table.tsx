@@ -42,7 +42,11 @@ export function Extent({ count, total, more }: ExtentProps & { readonly count: n
   return (
     <div class="extent">
       {isPart ? common.part(shown, formatCount(total)) : more ? common.partOfUnknown(shown) : common.all(shown)}
-      {more && <button onClick={more}>{common.more}</button>}
+      {more && (
+        <button type="button" onClick={more}>
+          {common.more}
+        </button>
+      )}
     </div>
   );
 }

@@ -61,3 +61,11 @@ export const systemPaths = {
 } as const;
 export const quotaLimitsName = 'zookeeper_limits';
 export const quotaStatsName = 'zookeeper_stats';
+
+/** A path relative to the root of a subtree: '' for `top`, and `/a/b` for a descendant. */
+export const below = (top: string, path: string): string =>
+  top === '/' ? (path === '/' ? '' : path) : path.slice(top.length);
+
+/** The inverse of `below`. */
+export const absolutePath = (top: string, path: string): string =>
+  path === '' ? top : top === '/' ? path : `${top}${path}`;

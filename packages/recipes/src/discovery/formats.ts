@@ -1,20 +1,13 @@
-// Recognizes the format of an instance, and warns of a registration that the Java readers of its service cannot use.
+// Prepares a registration in its format, and warns of one that the Java readers of its service cannot use.
 
 import { ZkError, warnOnce } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
-import { dubboClass, fromDubbo } from './dubbo.ts';
+import { dubboClass } from './dubbo.ts';
 import { classOf, decodeInstance } from './instance.ts';
 import type { ServiceInstance } from './instance.ts';
-import { fromSpring, springClass, toSpring } from './spring.ts';
-
-/** Adds the fields that follow from the payload of Spring or Dubbo. */
-export function fromStored(stored: ServiceInstance): ServiceInstance {
-  const payloadClass = classOf(stored.payload);
-  if (payloadClass === springClass) return fromSpring(stored);
-  return payloadClass === dubboClass ? fromDubbo(stored) : stored;
-}
+import { springClass, toSpring } from './spring.ts';
 
 /** The instance to store for a description. Throws a TypeError if its format cannot hold it. */
 export function toStored(described: ServiceInstance): ServiceInstance {

@@ -12,11 +12,10 @@ import { warn } from '../kernel/report.ts';
 import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { Notifier, Waiter, abortable } from '../kernel/waiter.ts';
-import { decodeProvider, matches } from './dubbo.ts';
+import { matches } from './dubbo.ts';
 import type { ProviderFilter } from './dubbo.ts';
-import { fromStored } from './formats.ts';
-import { decodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
+import { decodeRegistration } from './registration.ts';
 
 /** Load-balancing strategy of `pick`. `sticky` returns the same instance for as long as it exists. */
 export type PickStrategy<P> =
@@ -145,8 +144,7 @@ export class ServiceView<P> implements AsyncDisposable {
   }
 
   async #decode(name: string, { data, stat }: CachedNode): Promise<ServiceInstance<P> | null> {
-    const stored = decodeInstance(data);
-    const instance = stored === null ? decodeProvider(name, stat.ctime) : fromStored(stored);
+    const instance = decodeRegistration(name, data, stat.ctime);
     if (instance === null || !matches(instance, this.#filter)) return null;
     if (this.#payloads === undefined || instance.payload === null) return instance as ServiceInstance<P>;
     try {

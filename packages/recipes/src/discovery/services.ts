@@ -13,9 +13,10 @@ import { withOutageTimeout } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { PersistentNode } from '../nodes/persistent-node.ts';
 import type { ProviderFilter } from './dubbo.ts';
-import { fromStored, payloadClassesIn, toStored, warnOfConflicts } from './formats.ts';
+import { payloadClassesIn, toStored, warnOfConflicts } from './formats.ts';
 import { encodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
+import { fromStored } from './registration.ts';
 import { ServiceView } from './service-view.ts';
 import { statusKey } from './spring.ts';
 

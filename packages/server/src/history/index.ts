@@ -33,6 +33,8 @@ export { changesScope, subtreeScope } from './scope.ts';
 export { applyPlan, collisionText } from './writer/apply.ts';
 export type { Outcome } from './writer/apply.ts';
 export { transactionsOf } from './writer/batches.ts';
+export { goalOfCopy, overwrites, planOfMove, sparingRoot } from './writer/copy.ts';
+export type { CopyOptions } from './writer/copy.ts';
 export { listText } from './writer/goal.ts';
 export type { Goal, Target } from './writer/goal.ts';
 export { readLive, readVisible, unreadable } from './writer/live-tree.ts';

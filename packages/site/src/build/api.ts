@@ -29,14 +29,14 @@ const options: TypeDocOptions & PluginOptions = {
   parametersFormat: 'table',
 };
 
-/** Lists a package's entry points. The client's `core` is omitted, because its main entry point re-exports it. */
+/** Lists a package's published entry points, except the client's `core`, which its main entry point re-exports. */
 function entriesOf(root: string, name: string) {
   const dir = join(root, 'packages', name);
   const { exports } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8')) as {
     exports: Record<string, { types: string }>;
   };
   return Object.entries(exports)
-    .filter(([entry]) => entry !== './core')
+    .filter(([entry]) => entry !== './core' && entry !== './registration')
     .map(([entry, { types }]) => ({
       file: join(dir, types),
       title: `\`@corral/${name}${entry.slice(1)}\``,

@@ -66,7 +66,7 @@ export async function scene(leader: Leader) {
     const goal = {
       at: 0,
       top,
-      targets: copyGoal({ nodes, to: top, existing: { only }, counters: true }).targets,
+      targets: (await copyGoal({ nodes, to: top, existing: { only }, counters: true })).targets,
       ...run.goal,
     };
     await using client = await login(run.isAnonymous ? undefined : 'ann');

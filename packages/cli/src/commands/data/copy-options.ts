@@ -3,14 +3,14 @@
 import { parentPath } from '@corral/protocol';
 import { readVisible } from '@corral/server/history';
 import type { Goal, LiveNodes } from '@corral/server/history';
+import type { GlobalOptions, Task } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
-import { readNodes } from '../../nodes/subtree.ts';
-import type { Copied } from '../../nodes/subtree.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { writable } from '../../nodes/masked-acl.ts';
 import { printJson } from '../../lib/output.ts';
 import { line } from '../../lib/verb.ts';
-import type { GlobalOptions, Task } from '../../connection/with-client.ts';
+import { writable } from '../../nodes/masked-acl.ts';
+import { readNodes } from '../../nodes/subtree.ts';
+import type { Copied } from '../../nodes/subtree.ts';
 import { refusal } from '../../nodes/write.ts';
 import { copyGoal, refuseEphemerals } from '../../transfer/copy.ts';
 import { liveTree } from '../../transfer/live-tree.ts';
@@ -61,7 +61,7 @@ export async function destination(
   to: string,
   { overwrite, parents, counters }: CopyFlags,
 ): Promise<{ goal: Goal; live: LiveNodes }> {
-  const goal = copyGoal({
+  const goal = await copyGoal({
     nodes,
     to,
     counters,

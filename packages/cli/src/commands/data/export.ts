@@ -1,17 +1,18 @@
+import { documentFormats } from '@corral/shell/export-format';
+import type { DocumentFormat } from '@corral/shell/export-format';
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import type { Context } from '../../lib/context.ts';
-import type { Copied } from '../../nodes/subtree.ts';
-import { CodedError } from '../../lib/exit-codes.ts';
-import { writable } from '../../nodes/masked-acl.ts';
-import { documentFormats, documentText } from '../../transfer/export-format.ts';
-import type { DocumentFormat } from '../../transfer/export-format.ts';
-import { atTree, parseTreeSource, treeSourceHelp, readTreeSource, readTree } from '../../transfer/tree-source.ts';
-import type { TreeSource } from '../../transfer/tree-source.ts';
-import { examples, line } from '../../lib/verb.ts';
-import { writeAtomically } from '../../lib/atomic-file.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
+import { writeAtomically } from '../../lib/atomic-file.ts';
+import type { Context } from '../../lib/context.ts';
+import { CodedError } from '../../lib/exit-codes.ts';
+import { examples, line } from '../../lib/verb.ts';
+import { writable } from '../../nodes/masked-acl.ts';
+import type { Copied } from '../../nodes/subtree.ts';
+import { documentText } from '../../transfer/export-format.ts';
+import { atTree, parseTreeSource, treeSourceHelp, readTreeSource, readTree } from '../../transfer/tree-source.ts';
+import type { TreeSource } from '../../transfer/tree-source.ts';
 import { addAtOptions, refuseSource } from '../history/options.ts';
 import type { AtFlags } from '../history/options.ts';
 

@@ -1,17 +1,17 @@
-import { isUnfilled } from '@corral/server/history';
+import { overwrites } from '@corral/server/history';
 import type { Step } from '@corral/server/history';
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { confirmed, examples, lines } from '../../lib/verb.ts';
 import { noAclHelp, writable } from '../../nodes/masked-acl.ts';
 import { checkPlan, dryRun } from '../../transfer/check-plan.ts';
 import { noCountersHelp, planCopy } from '../../transfer/copy.ts';
-import { writePlan } from '../../transfer/write-plan.ts';
 import { readExport } from '../../transfer/tree-source.ts';
-import { report } from '../../lib/output.ts';
-import { confirmed, examples, lines } from '../../lib/verb.ts';
-import { globalsOf, withClient } from '../../connection/with-client.ts';
+import { writePlan } from '../../transfer/write-plan.ts';
 
 interface ImportFlags {
   readonly dryRun?: boolean;
@@ -89,7 +89,7 @@ const inReportOrder = (a: Step, b: Step): number =>
   Number(a.op === 'delete') - Number(b.op === 'delete') || (a.path < b.path ? -1 : 1);
 
 function refuseConflicts(changes: readonly Step[]): void {
-  const conflicts = changes.filter(({ op, before }) => op === 'setData' && !isUnfilled(before!));
+  const conflicts = changes.filter(overwrites);
   if (conflicts.length === 0) return;
   const rest = conflicts.length === 1 ? '' : ` and ${conflicts.length - 1} more`;
   throw new UsageError(

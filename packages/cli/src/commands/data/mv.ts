@@ -1,20 +1,20 @@
 import { ZkError } from '@corral/client';
-import { planOf, readVisible, totalsOf, unfinishedGoal } from '@corral/server/history';
+import { planOf, planOfMove, readVisible, totalsOf, unfinishedGoal } from '@corral/server/history';
 import type { Plan } from '@corral/server/history';
 import type { Command } from 'commander';
+import { globalsOf, withClient } from '../../connection/with-client.ts';
+import type { Task } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
-import { destination, source, printResult } from './copy-options.ts';
-import type { CopyFlags } from './copy-options.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
+import { confirmed, examples } from '../../lib/verb.ts';
 import { noAclHelp } from '../../nodes/masked-acl.ts';
 import { refusal } from '../../nodes/write.ts';
 import { checkPlan } from '../../transfer/check-plan.ts';
 import { noCountersHelp } from '../../transfer/copy.ts';
 import { liveTree } from '../../transfer/live-tree.ts';
 import { throwAsConflict, writePlan } from '../../transfer/write-plan.ts';
-import { confirmed, examples } from '../../lib/verb.ts';
-import { globalsOf, withClient } from '../../connection/with-client.ts';
-import type { Task } from '../../connection/with-client.ts';
+import { destination, source, printResult } from './copy-options.ts';
+import type { CopyFlags } from './copy-options.ts';
 
 export function registerMv(program: Command, context: Context): void {
   const command = program
@@ -62,7 +62,5 @@ async function planMove(task: Task, from: string, to: string, flags: CopyFlags, 
   if (!old.has(from)) throw refusal({ op: 'delete', path: from }, 'NoNode');
   if (flags.recursive !== true && old.get(from)!.children > 0) throw refusal({ op: 'delete', path: from }, 'NotEmpty');
   const { goal, live } = await destination(task, found, to, flags);
-  const targets = new Map(goal.targets);
-  for (const path of old.keys()) targets.set(path, { node: undefined });
-  return planOf({ ...goal, mode: 'move', targets }, new Map([...live, ...old])).catch(throwAsConflict);
+  return planOfMove(goal, live, old).catch(throwAsConflict);
 }

@@ -1,19 +1,17 @@
 // The dialog that shows the plan of a restore, and applies exactly that plan.
 
-import type { RestorePlan } from '@corral/api';
 import { useState } from 'preact/hooks';
 import { api } from '../../api/client.ts';
 import { formatCount } from '../../format.ts';
 import { go, link } from '../../router.ts';
 import { common } from '../../strings/common.ts';
-import { operations, skipReasons, t } from '../../strings/history.ts';
+import { t } from '../../strings/history.ts';
 import { Dialog, FormDialog } from '../../ui/dialog.tsx';
 import { Notice } from '../../ui/layout.tsx';
 import { reloadAll, useLoad } from '../../ui/load.ts';
-import { Safe, visible } from '../../ui/safe.tsx';
+import { visible } from '../../ui/safe.tsx';
 import { Loaded } from '../../ui/states.tsx';
-import { Extent } from '../../ui/table.tsx';
-import { ChangeDiff, Operation } from './change.tsx';
+import { Skipped, Steps } from './plan.tsx';
 import { Paths, RecoveryNotes, choicesQuery } from './recovery.tsx';
 import type { Choices } from './recovery.tsx';
 
@@ -63,8 +61,9 @@ export function RestoreDialog({ target, onClose }: { readonly target: Target; re
       <Loaded of={plan}>
         {(value) => (
           <>
-            {value.steps.length === 0 ? <p>{t.nothingToDo}</p> : <Steps {...value} />}
-            {value.skippedTotal > 0 && <Skipped {...value} />}
+            <p>{value.steps.length === 0 ? t.nothingToDo : value.recovery ? t.recoveryHint : t.planHint(value.at)}</p>
+            {value.steps.length > 0 && <Steps {...value} />}
+            {value.skippedTotal > 0 && <Skipped {...value} summary={t.skipped} />}
             {value.collisionsTotal > 0 && (
               <Notice tone="warn">
                 <Paths summary={t.collisions(formatCount(value.collisionsTotal))} paths={value.collisions} />
@@ -76,49 +75,5 @@ export function RestoreDialog({ target, onClose }: { readonly target: Target; re
         )}
       </Loaded>
     </FormDialog>
-  );
-}
-
-function Steps({ at, steps, totals, transactions, recovery }: RestorePlan) {
-  const used = (Object.keys(totals) as (keyof typeof totals)[]).filter((op) => totals[op] > 0);
-  const total = used.reduce((sum, op) => sum + totals[op], 0);
-  return (
-    <>
-      <p>{recovery ? t.recoveryHint : t.planHint(at)}</p>
-      {total > 1 && <strong>{used.map((op) => `${operations[op]}: ${formatCount(totals[op])}`).join(' · ')}</strong>}
-      <ol class="revisions plan scroll" aria-label={t.steps} tabIndex={0}>
-        {steps.map((step) => (
-          <li>
-            <div>
-              <Operation op={step.op} />{' '}
-              <code class="wraps">
-                <Safe text={step.path} max={400} />
-              </code>
-            </div>
-            {(step.op !== 'create' || total === 1) && <ChangeDiff change={step} />}
-          </li>
-        ))}
-      </ol>
-      {total > steps.length && <Extent count={steps.length} total={total} />}
-      <p class="muted">{transactions > 1 ? t.notAtomic(formatCount(transactions)) : t.atomic}</p>
-    </>
-  );
-}
-
-function Skipped({ skipped, skippedTotal }: RestorePlan) {
-  return (
-    <Notice tone="warn">
-      <details open={skippedTotal <= 3}>
-        <summary>{t.skipped(formatCount(skippedTotal))}</summary>
-        {skipped.map(({ path, reason }) => (
-          <div>
-            <code>
-              <Safe text={path} max={400} />
-            </code>{' '}
-            ({skipReasons[reason]})
-          </div>
-        ))}
-      </details>
-    </Notice>
   );
 }

@@ -31,9 +31,9 @@ export interface Goal {
   readonly top?: string | undefined;
   /**
    * Absent for a restore, which is marked in the log, and deletes first to make room under a quota. A copy deletes last,
-   * so that a failure loses nothing. A move is a copy in one transaction.
+   * so that a failure loses nothing. A move is a copy in one transaction. Only `delete` removes ephemeral nodes.
    */
-  readonly mode?: 'copy' | 'move';
+  readonly mode?: 'copy' | 'move' | 'delete';
 }
 
 /** Nodes that are processed in one turn of the event loop. */

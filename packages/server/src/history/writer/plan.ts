@@ -112,7 +112,7 @@ class Planner {
     const [live, target] = [this.#live.get(path)!, this.#goal.targets.get(path)];
     if (target?.node !== undefined || target?.only === 'nothing' || this.#foreign.has(path)) return;
     const keepsChildren = live.children > (this.#deleted.get(path) ?? 0);
-    if (live.kind === 'ephemeral' || (keepsChildren && target === undefined))
+    if ((live.kind === 'ephemeral' && this.#goal.mode !== 'delete') || (keepsChildren && target === undefined))
       return void this.skipped.push({ path, reason: 'inUse' });
     const change = laterChange(target ?? { node: undefined }, live, this.#since);
     if (change !== undefined || keepsChildren) this.conflicts.push(`${path} ${change ?? 'has new children'}`);

@@ -73,7 +73,7 @@ async function serve<C extends TreeCall>(
     throw refusal;
   }
   // Allow twice jute.maxbuffer for znode data, because base64 and JSON escapes expand it.
-  const dataBytes = route.needs === 'write' ? 2 * call.tree.requestBytesMax : 0;
+  const dataBytes = route.bodyBytes ?? (route.needs === 'write' ? 2 * call.tree.requestBytesMax : 0);
   const checked = checkRequest(route, {
     params: Object.entries(request.params as Record<string, string>),
     query: [...new URLSearchParams(/\?.*/s.exec(request.url)?.[0])].filter(

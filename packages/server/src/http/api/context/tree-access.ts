@@ -35,6 +35,8 @@ export interface TreeAccess extends Pick<Session, 'call' | 'send'> {
   readonly space: Scan<'GET /space'>;
   /** The tree for the subtree writer. `bytesMax` limits what it reads after each sync. */
   live(bytesMax: number): LiveTree;
+  /** Throws NoAuth if the caller may not take a step. Absent where only a request can tell. */
+  readonly checkPermissions?: (plan: Plan) => Promise<void>;
 }
 
 /** What a caller may see of a replayed tree. */

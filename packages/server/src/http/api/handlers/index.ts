@@ -1,6 +1,7 @@
 // The handler of each route. A route without one does not compile.
 
 import type { Handlers, TreeHandlers } from '../context/call.ts';
+import type { Callers } from '../web/callers.ts';
 import { changeHandlers } from './changes.ts';
 import { clientHandlers } from './clients.ts';
 import { dataHandlers } from './data.ts';
@@ -12,14 +13,15 @@ import { metaHandlers } from './meta.ts';
 import { pastHandlers } from './past.ts';
 import { sessionHandlers } from './sessions.ts';
 import { settingHandlers } from './settings.ts';
+import { subtreeHandlers } from './subtrees.ts';
 import { scanHandlers } from './tree.ts';
-import type { Callers } from '../web/callers.ts';
 
 /** The handlers that need only a tree, which `corral console` serves too. */
 export const treeHandlers = () =>
   ({
     ...dataHandlers,
     ...scanHandlers,
+    ...subtreeHandlers(),
     ...pastHandlers(),
     ...eventHandlers(),
     ...metaHandlers(),

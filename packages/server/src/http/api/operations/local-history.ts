@@ -6,8 +6,8 @@ import { aclPathOf, neededPerms } from '../../../history/writer/requests.ts';
 import type { Call } from '../context/call.ts';
 import type { HistoryAccess } from '../context/tree-access.ts';
 import { PastAccess } from './past-access.ts';
+import { refusal } from './plans.ts';
 import { archiveOf } from './replays.ts';
-import { restoreRefusal } from './restore-plan.ts';
 import { sessionTree } from './session-tree.ts';
 
 export const localHistory = (call: Call): HistoryAccess => ({
@@ -19,8 +19,8 @@ export const localHistory = (call: Call): HistoryAccess => ({
   checkPlan: (plan) => checkPermissions(plan, call),
 });
 
-/** Checks all permissions up front, so that a long restore does not stop halfway. Each write is checked again later. */
-async function checkPermissions(plan: Plan, call: Call): Promise<void> {
+/** Checks all permissions up front, so that a long plan does not stop halfway. Each write is checked again later. */
+export async function checkPermissions(plan: Plan, call: Call): Promise<void> {
   const [access, { access: rules }] = [new PastAccess(call), call.host.engine.inspect()];
   const newAcls = new Set(plan.steps.filter(({ op }) => op === 'setAcl').map(({ path }) => path));
   await inTurns(plan.steps, (step) => {
@@ -28,6 +28,6 @@ async function checkPermissions(plan: Plan, call: Call): Promise<void> {
     // A node that is created, or whose ACL changes, has a temporary ACL if the other steps need one.
     const acl = op !== 'setAcl' && newAcls.has(guard) ? undefined : plan.live.get(guard)?.acl;
     if (!access.allows(acl, neededPerms[op]) || !rules.mayRead(call.caller.identities, path, neededPerms[op]))
-      throw restoreRefusal(path, guard === path ? 'change' : op);
+      throw refusal(path, guard === path ? 'change' : op);
   });
 }

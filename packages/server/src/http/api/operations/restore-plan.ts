@@ -2,33 +2,21 @@
 
 import { ProblemError } from '@corral/api';
 import type { RestorePlan, RouteOutput, RouteRequest } from '@corral/api';
-import { counted, formatZxid } from '@corral/protocol';
-import { HistoryError } from '../../../history/archive.ts';
+import { formatZxid } from '@corral/protocol';
 import type { Archive } from '../../../history/archive.ts';
 import { counterDoubt } from '../../../history/counters.ts';
 import { restoreGoal } from '../../../history/goals.ts';
 import type { Recovery } from '../../../history/recovery/recovery.ts';
 import { zxidAt } from '../../../history/replay.ts';
-import { applyPlan, collisionText, conflictCodes } from '../../../history/writer/apply.ts';
-import { transactionsOf } from '../../../history/writer/batches.ts';
 import type { Goal } from '../../../history/writer/goal.ts';
 import { readLive } from '../../../history/writer/live-tree.ts';
-import { planOf, totalsOf } from '../../../history/writer/plan.ts';
+import { planOf } from '../../../history/writer/plan.ts';
 import type { Plan } from '../../../history/writer/plan.ts';
 import type { TreeCall } from '../context/call.ts';
+import { applyForCaller, listedMax, refusal, stepsJson } from './plans.ts';
 import { recoveryFor, recoveryJson } from './recovery.ts';
 import { momentIn } from './replays.ts';
-import { valueJson } from './revisions.ts';
 import { memoryMax } from './session-tree.ts';
-
-const listedMax = 200;
-/** Limit on the node data shown in a restore plan: once for all `before` values, and once for all `after` values. */
-const listedBytes = 256 << 10;
-
-export const restoreRefusal = (path: string, what: string): ProblemError =>
-  new ProblemError('NoAuth', `the restore must ${what} ${path}, which this caller may not; nothing was changed`, {
-    path,
-  });
 
 type Query = RouteRequest<'GET /history/restore'>['query'];
 type Restore = Plan & { readonly recovery?: Recovery };
@@ -49,7 +37,7 @@ export async function planRestore(archive: Archive, query: Query, call: TreeCall
       at: await zxidAt(archive, momentIn(archive, at)),
       extent: recursive ? 'subtree' : 'node',
       check(path, past) {
-        if (!access.mayRead(path, past)) throw restoreRefusal(path, 'read');
+        if (!access.mayRead(path, past)) throw refusal(path, 'read');
       },
     },
   );
@@ -67,29 +55,13 @@ async function planGoal(archive: Archive, goal: Goal, call: TreeCall, against?: 
   return plan;
 }
 
-/** Continues if the caller disconnects, so that a closed browser tab leaves no half-restored subtree. */
 export async function applyRestore(
   plan: Restore,
   { allowGaps }: Query,
   call: TreeCall,
 ): Promise<RouteOutput<'POST /history/restore'>> {
   const plannedAt = call.tree.lastZxid();
-  let done = 0;
-  const stopped = (detail: string): string =>
-    `the restore stopped after ${counted(done, 'transaction')}: ${detail}; a new plan has the remaining steps`;
-  // The final comparison reads both the restored nodes and those that were there.
-  const applying = applyPlan(call.past.live(4 * memoryMax), plan, { onProgress: (count) => void (done = count) });
-  const { transactions, collisions, reused, changed } = await applying.catch((error: unknown) => {
-    if (error instanceof HistoryError) throw new ProblemError('Conflict', stopped(error.message));
-    if (!(error instanceof ProblemError)) throw error;
-    const { code, detail, path } = error.problem;
-    throw new ProblemError(
-      conflictCodes.has(code) ? 'Conflict' : code,
-      stopped(detail),
-      path === undefined ? {} : { path },
-    );
-  });
-  if (collisions.length > 0) throw new ProblemError('Conflict', collisionText(collisions));
+  const { transactions, reused, changed } = await applyForCaller('restore', plan, call.past);
   if (plan.recovery !== undefined) {
     const newer = await call.past.archive();
     await plan.recovery.verify(newer);
@@ -109,22 +81,10 @@ export async function applyRestore(
 }
 
 export async function planJson(plan: Restore, call: TreeCall): Promise<RestorePlan> {
-  const listed = plan.steps.slice(0, listedMax);
-  const bytesMax = Math.floor(listedBytes / listed.length);
   const collisions = plan.collisions.concat(plan.recovery?.doubles ?? []);
   return {
-    id: plan.id,
+    ...(await stepsJson(plan, call)),
     at: formatZxid(plan.goal.at),
-    steps: listed.map(({ op, path, before, after }) => ({
-      op,
-      path,
-      before: valueJson(before, call.isMasked(path), bytesMax),
-      after: valueJson(after, call.isMasked(path), bytesMax),
-    })),
-    totals: totalsOf(plan),
-    transactions: await transactionsOf(plan, call.tree.requestBytesMax),
-    skipped: plan.skipped.slice(0, listedMax),
-    skippedTotal: plan.skipped.length,
     collisions: collisions.slice(0, listedMax),
     collisionsTotal: collisions.length,
     ...(plan.recovery && { recovery: await recoveryJson(plan.recovery, call) }),

@@ -12,7 +12,7 @@ import { PastAccess } from './past-access.ts';
 
 /** Memory limit of a restore, for the past and the live subtree each. It is low because the plan is on the JS heap. */
 export const memoryMax = 32 << 20;
-const liveNodeBytes = 200;
+export const liveNodeBytes = 200;
 
 /** It finds nodes by path, as node indexes may be reused while it yields. `bytesMax` limits what it reads after each sync. */
 export function sessionTree(call: Call, bytesMax: number): LiveTree {
@@ -21,7 +21,10 @@ export function sessionTree(call: Call, bytesMax: number): LiveTree {
   const spend = (more: number): void => {
     bytes += more;
     if (bytes > bytesMax)
-      throw new ProblemError('TooLarge', `the subtree to restore exceeds ${byteText(bytesMax)}; use corral restore`);
+      throw new ProblemError(
+        'TooLarge',
+        `the subtree exceeds ${byteText(bytesMax)}; use the CLI, which has no such limit`,
+      );
   };
   const read = async (paths: readonly string[]): Promise<(NodeState | undefined)[]> => {
     const [{ tree }, access] = [host.engine.inspect(), new PastAccess(call)];

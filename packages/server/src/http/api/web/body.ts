@@ -58,15 +58,20 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   return value;
 }
 
-function parse(text: string): unknown {
+/** Parses JSON that came inside a string of the body, with the same limit on its values. */
+export function parseEmbedded(text: string, name: string): unknown {
+  const values = new ValueCounter();
+  if (text.length > valuesMax) values.add(Buffer.from(text));
+  if (values.count > valuesMax) throw new ProblemError('TooLarge', `${name} has more than ${valuesMax} values`);
+  return parse(text, name);
+}
+
+function parse(text: string, name = 'the request body'): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
     // Report only the position, because the parser's message may quote a password.
-    throw new ProblemError(
-      'BadRequest',
-      `the request body is not JSON${/ at position \d+/.exec(String(error))?.[0] ?? ''}`,
-    );
+    throw new ProblemError('BadRequest', `${name} is not JSON${/ at position \d+/.exec(String(error))?.[0] ?? ''}`);
   }
 }
 

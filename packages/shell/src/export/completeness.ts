@@ -1,9 +1,8 @@
 // Detects exports that have lost nodes, by truncation or under a misspelled key. Exports carry completeness markers
 // that survive edits. The markers are comments or x- keys, which every Corral release accepts on import.
 
-import { unicodeEscapes } from '@corral/server/text';
-import { UsageError } from '../lib/exit-codes.ts';
-import { isRecord } from '../lib/user-input.ts';
+import { isRecord } from '../text/json.ts';
+import { ExportError } from './error.ts';
 
 const yamlEnd = '# end of export';
 const yamlNotice = `# This file is truncated unless it has the line "${yamlEnd}".`;
@@ -15,7 +14,7 @@ export function checkEndMarker(yaml: string): void {
   // Match only unindented comments: an indented `#` line may be the data of a node.
   const comments = yaml.match(/(?<=^|\n)#.*\S/g) ?? ([] as string[]);
   if (comments.includes(yamlNotice) && !comments.includes(yamlEnd))
-    throw new UsageError(`the export is truncated: its last line, "${yamlEnd}", is missing`);
+    throw new ExportError(`the export is truncated: its last line, "${yamlEnd}", is missing`);
 }
 
 /**
@@ -24,8 +23,8 @@ export function checkEndMarker(yaml: string): void {
  */
 export function ndjsonHeader(head: object, rows: readonly { path: string }[]): string {
   const line = JSON.stringify({ ...head, 'x-node-count': rows.length });
-  const last = rows.at(-1)?.path;
-  return last === undefined ? line : `${line.slice(0, -1)},"x-last-path":"${unicodeEscapes(last)}"}`;
+  const last = rows.at(-1)?.path.replace(/[^]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return last === undefined ? line : `${line.slice(0, -1)},"x-last-path":"${last}"}`;
 }
 
 /** True if the text starts with an exported node: a line filter has removed the ndjson header. */

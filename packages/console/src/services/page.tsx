@@ -1,0 +1,85 @@
+// The Services page: the instances that Curator, Spring Cloud and Dubbo have registered.
+
+import { useState } from 'preact/hooks';
+import { useLive } from '../api/events.ts';
+import { matchesMax } from '../api/find.ts';
+import { formatCount } from '../format.ts';
+import { decodedName } from '../paths.ts';
+import { route, setParams } from '../router.ts';
+import { common } from '../strings/common.ts';
+import { titles } from '../strings/frame.ts';
+import { t as recipes } from '../strings/recipes.ts';
+import { t as search } from '../strings/search.ts';
+import { t } from '../strings/services.ts';
+import { Filter, Notice, Page } from '../ui/layout.tsx';
+import { reloadAll, useLoad } from '../ui/load.ts';
+import type { Load } from '../ui/load.ts';
+import { Empty, Loaded, Problem } from '../ui/states.tsx';
+import { Extent } from '../ui/table.tsx';
+import { ServiceCard } from './card.tsx';
+import { listServices, roots, searchServices } from './registry.ts';
+
+const cardsPerPage = 10;
+
+function useRoot(root: (typeof roots)[number]): Load<string[]> {
+  const listed = useLoad((signal) => listServices(root, signal), []);
+  useLive('tree', listed.reload, [root]);
+  return listed;
+}
+
+export function ServicesPage() {
+  const { path, filter = '' } = route.value.params;
+  const [count, setCount] = useState(cardsPerPage);
+  const listed = roots.map(useRoot);
+  // A search reads every node, so it goes past its first page only on request.
+  const found = useLoad((signal) => searchServices(path ?? '/', path === undefined ? 1 : Infinity, signal), [path]);
+  const usual = listed.flatMap(({ value = [] }) => value).filter((one) => one.startsWith(path ?? '/'));
+  const services = [...new Set([...usual, ...(found.value?.paths.toSorted() ?? [])])].filter((one) =>
+    decodedName(one).toLowerCase().includes(filter.trim().toLowerCase()),
+  );
+  const actions = (
+    <>
+      <Filter label={t.filter} />
+      <input
+        key={path}
+        aria-label={recipes.below}
+        placeholder={recipes.below}
+        spellcheck={false}
+        defaultValue={path}
+        onChange={(event) => setParams({ path: event.currentTarget.value })}
+      />
+      {path !== undefined && (found.value ?? found.error) === undefined ? (
+        <button onClick={() => setParams({ path: undefined })}>{common.cancel}</button>
+      ) : (
+        <button onClick={reloadAll}>{common.refresh}</button>
+      )}
+    </>
+  );
+  return (
+    <Page title={titles.services} hint={t.hint} actions={actions}>
+      {listed.map(({ error, reload }) => (
+        <Problem error={error} retry={reload} />
+      ))}
+      {services.slice(0, count).map((one, at) => (
+        <ServiceCard key={one} path={one} isLive={at < 5 * cardsPerPage} />
+      ))}
+      {count < services.length && (
+        <Extent count={count} total={services.length} more={() => setCount(count + cardsPerPage)} />
+      )}
+      <Loaded of={found}>
+        {({ isPartial, closed }) => (
+          <>
+            {services.length === 0 && <Empty>{t.nothing}</Empty>}
+            {closed > 0 && <Notice tone="warn">{search.closed(formatCount(closed))}</Notice>}
+            {isPartial && path !== undefined && <Notice tone="warn">{recipes.partial(formatCount(matchesMax))}</Notice>}
+            {isPartial && path === undefined && (
+              <Notice>
+                {t.partial} <button onClick={() => setParams({ path: '/' })}>{t.searchAll}</button>
+              </Notice>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

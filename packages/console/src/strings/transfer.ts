@@ -1,0 +1,43 @@
+// Texts of export, import, copy, move and delete.
+
+import { strings } from './table.ts';
+
+export const t = strings({
+  childrenOf: [(count: string) => `${count} selected in `, (count: string) => `${count} 个子节点，位于 `],
+  acl: ['Keep ACLs', '保留 ACL'],
+  aclOff: ['(the new nodes will be open to all clients)', '（新节点将对所有客户端开放）'],
+  counters: ['Keep sequence counters', '保留序号计数器'],
+  countersOff: ['(used numbers may be issued again)', '（用过的序号可能再次分配）'],
+  inFile: [(count: string) => `Nodes in the file: ${count}`, (count: string) => `文件中有 ${count} 个节点`],
+  skipped: [(count: string) => `Left out: ${count}`, (count: string) => `已跳过 ${count} 项`],
+  file: ['Export file: JSON, YAML or ndjson', '导出文件：JSON、YAML 或 ndjson'],
+  tooLarge: [
+    (size: string) => `The import exceeds the console's limit of ${size}. Use corral import.`,
+    (size: string) => `导入内容超过控制台的上限 ${size}，请使用 corral import。`,
+  ],
+  notText: [
+    'The file is not UTF-8 or UTF-16 text. Decompress it or save it as UTF-8. A snapshot needs corral import.',
+    '文件不是 UTF-8 或 UTF-16 文本。请先解压，或另存为 UTF-8。快照需要用 corral import 导入。',
+  ],
+  importTo: ['Path for the root of the export', '导出内容的根节点写到'],
+  newPath: ['New path', '新路径'],
+  newParent: ['New parent', '新的父节点'],
+  existing: ['If a node exists with other data', '节点已存在且数据不同时'],
+  showPlan: ['Show the plan', '查看计划'],
+  nothingToDo: ['There is nothing to change.', '没有需要修改的内容。'],
+  ephemerals: [
+    (count: string) => `Ephemeral nodes among them: ${count}. Running clients lose these locks or registrations.`,
+    (count: string) => `其中有 ${count} 个临时节点。正在运行的客户端会失去这些锁或注册信息。`,
+  ],
+  typeCount: [
+    (count: number) => `Type ${count}, the number of selected nodes, to confirm`,
+    (count: number) => `输入选中的节点数 ${count} 以确认`,
+  ],
+  withoutPlan: ['Delete without a plan…', '不经计划直接删除…'],
+});
+
+export const policies = strings({
+  fail: ['Stop, and change nothing', '停止，不做任何修改'],
+  skip: ['Keep its data', '保留现有数据'],
+  overwrite: ['Overwrite its data', '覆盖现有数据'],
+});

@@ -1,0 +1,72 @@
+// The dialog that shows the plan of an import, copy, move or delete, and applies exactly that plan.
+
+import type { SubtreeChange } from '@corral/api';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { api } from '../../api/client.ts';
+import { formatCount } from '../../format.ts';
+import { go, linkWith } from '../../router.ts';
+import { t } from '../../strings/transfer.ts';
+import { t as tree } from '../../strings/tree.ts';
+import { FormDialog } from '../../ui/dialog.tsx';
+import { Field, Notice } from '../../ui/layout.tsx';
+import { useLoad } from '../../ui/load.ts';
+import { Loaded } from '../../ui/states.tsx';
+import { Skipped, Steps } from '../history/plan.tsx';
+
+interface ReviewProps {
+  readonly title: ComponentChildren;
+  /** Must stay the same while the dialog is open. */
+  readonly change: SubtreeChange;
+  /** The node to show afterwards. */
+  readonly next: string;
+  /** A text that the user must type first. */
+  readonly confirmation?: { readonly label: string; readonly text: string };
+  /** Shown if the plan cannot be made or applied. */
+  readonly alternative?: ComponentChildren;
+  readonly onBack?: () => void;
+  readonly onClose: () => void;
+}
+
+export function Review({ title, change, next, confirmation, alternative, onBack, onClose }: ReviewProps) {
+  const [failures, setFailures] = useState(0);
+  const [typed, setTyped] = useState('');
+  const plan = useLoad((signal) => api('POST /subtree/plan', { body: { change } }, signal), [failures]);
+  const apply = async () => {
+    try {
+      await api('POST /subtree/apply', { body: { change, plan: plan.value!.id } });
+    } catch (error) {
+      // A new plan shows the conflicting change, or the steps that remain.
+      setFailures(failures + 1);
+      throw error;
+    }
+    go(linkWith({ path: next }));
+  };
+  const isReady = Boolean(plan.value?.steps.length) && typed === (confirmation?.text ?? '');
+  const danger = change.action === 'delete' || Boolean(plan.value?.totals.setData);
+  return (
+    <FormDialog
+      wide
+      {...{ title, danger, onBack, onClose }}
+      verb={tree[change.action]}
+      disabled={!isReady}
+      onSubmit={apply}
+    >
+      <Loaded of={plan}>
+        {(value) => (
+          <>
+            {value.steps.length === 0 ? <p>{t.nothingToDo}</p> : <Steps {...value} isBrief />}
+            {value.skippedTotal > 0 && <Skipped {...value} summary={t.skipped} />}
+            {value.ephemerals > 0 && <Notice tone="warn">{t.ephemerals(formatCount(value.ephemerals))}</Notice>}
+          </>
+        )}
+      </Loaded>
+      {(failures > 0 || plan.error !== undefined) && alternative}
+      {confirmation && (
+        <Field label={confirmation.label}>
+          <input autofocus value={typed} spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
+        </Field>
+      )}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,39 @@
+// What the dialogs of export, import, copy, move and delete have in common.
+
+import { formatCount } from '../../format.ts';
+import { t } from '../../strings/transfer.ts';
+import { NodeName } from '../../ui/node-name.tsx';
+import type { NodeDialogProps } from '../editor.tsx';
+
+export interface SelectionProps extends NodeDialogProps {
+  /** The selected children. Without them, the node itself is selected. */
+  readonly names?: string[];
+}
+
+export const selectionOf = ({ node, names }: SelectionProps) => ({ path: node.path, children: names });
+
+export const titleOf = (verb: string, { node, names }: SelectionProps) => (
+  <>
+    {verb} {names && t.childrenOf(formatCount(names.length))}
+    <NodeName text={node.path} />
+  </>
+);
+
+export interface Kept {
+  readonly acl: boolean;
+  readonly counters: boolean;
+}
+
+/** The choices that the CLI has as --no-acl and --no-counters. */
+export function KeptFields({ kept, onChange }: { readonly kept: Kept; readonly onChange: (kept: Kept) => void }) {
+  return (
+    <>
+      {(['acl', 'counters'] as const).map((name) => (
+        <label>
+          <input type="checkbox" checked={kept[name]} onChange={() => onChange({ ...kept, [name]: !kept[name] })} />{' '}
+          {t[name]} {!kept[name] && <strong>{t[`${name}Off`]}</strong>}
+        </label>
+      ))}
+    </>
+  );
+}

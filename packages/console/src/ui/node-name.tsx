@@ -1,0 +1,28 @@
+// Names and paths of znodes as people read them.
+
+import { decodedName, shortName } from '../paths.ts';
+import { Safe, visible } from './safe.tsx';
+
+const lengthMax = 400;
+/** A deeper path stays encoded, because each name becomes a DOM element. */
+const depthMax = 32;
+
+/** A name or a path. A decoded name is underlined, because it may contain slashes, or look like another name. */
+export function NodeName({ text }: { readonly text: string }) {
+  const names = text.includes('%') ? text.split('/', depthMax) : [];
+  if (names.length === 0 || names.length === depthMax) return <Safe text={text} max={lengthMax} />;
+  return (
+    <>
+      {names.map((name, depth) => (
+        <>
+          {depth > 0 && '/'}
+          <span
+            {...(shortName(name) !== name && { class: 'decoded', title: visible(decodedName(name).slice(0, 1000)) })}
+          >
+            <Safe text={shortName(name)} max={lengthMax} />
+          </span>
+        </>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,89 @@
+// The goals of import, sync, copy and move.
+
+import { absolutePath, openAcl, parentPath } from '@corral/protocol';
+import type { NodeState } from '../nodes.ts';
+import { inTurns } from './goal.ts';
+import type { Goal, Target } from './goal.ts';
+import type { LiveNodes } from './live-tree.ts';
+import { isUnfilled, planOf } from './plan.ts';
+import type { Plan, Step } from './plan.ts';
+
+type Content = Pick<NodeState, 'data' | 'acl' | 'kind' | 'ttlMs'>;
+
+export interface SourceNode extends Content {
+  /** Relative to the root of the source. */
+  readonly path: string;
+  /** A file may omit the sequence counter. */
+  readonly sequence: number | undefined;
+}
+
+export interface CopyOptions {
+  readonly to: string;
+  /** The policy for existing nodes. */
+  readonly existing: Pick<Target, 'only' | 'expected'>;
+  /** False to omit the sequence counters. */
+  readonly counters: boolean;
+  /** True to delete the nodes that the source lacks. */
+  readonly prunes?: boolean;
+  /** Called for each target, including implied parents. It may throw to limit the goal's size. */
+  readonly onTarget?: (path: string) => void;
+}
+
+const impliedParent: Content = { kind: 'persistent', ttlMs: 0, data: new Uint8Array(0), acl: openAcl };
+
+const stateOf = ({ kind, ttlMs, data, acl }: Content, sequence: number): NodeState => ({
+  data,
+  acl,
+  kind,
+  ttlMs,
+  sequence,
+  version: 0,
+  aversion: 0,
+  czxid: 0,
+  mzxid: 0,
+  mtime: 0,
+  children: 0,
+});
+
+export async function goalOfCopy(nodes: readonly SourceNode[], options: CopyOptions): Promise<Goal> {
+  const { to, existing, counters, onTarget } = options;
+  /** The lowest counters that the names allow, for a file that has none. */
+  const byName = new Map<string, number>();
+  await inTurns(nodes, ({ path }) => {
+    onTarget?.(absolutePath(to, path));
+    // A timestamp in a name has no leading zero.
+    if (!/^\D0\d{9}$/.test(path.slice(-11))) return;
+    const parent = parentPath(absolutePath(to, path));
+    byName.set(parent, Math.max(byName.get(parent) ?? 0, Number(path.slice(-10)) + 1));
+  });
+  const counterOf = (path: string, known?: number): number => (counters ? (known ?? byName.get(path) ?? 0) : 0);
+  const targets = new Map<string, Target>();
+  await inTurns(nodes, (node) => {
+    const path = absolutePath(to, node.path);
+    targets.set(path, { node: stateOf(node, counterOf(path, node.sequence)), ...existing });
+  });
+  // The loop also visits the ancestors that it adds.
+  await inTurns(targets.keys(), (path) => {
+    const parent = parentPath(path);
+    if (targets.has(parent)) return;
+    onTarget?.(parent);
+    targets.set(parent, { node: stateOf(impliedParent, counterOf(parent)), only: 'existence' });
+  });
+  return { at: 0, mode: 'copy', targets, top: to, prunes: options.prunes === true ? to : undefined };
+}
+
+/** An import or sync never changes the data or ACL of the root, and never deletes it. */
+export function sparingRoot(goal: Goal): Goal {
+  const root = stateOf(impliedParent, goal.targets.get('/')?.node?.sequence ?? 0);
+  return { ...goal, targets: new Map(goal.targets).set('/', { node: root, only: 'existence' }) };
+}
+
+/** Plans a copy that also deletes its source, which must still be in the state `source`. */
+export function planOfMove(copy: Goal, destination: LiveNodes, source: LiveNodes): Promise<Plan> {
+  const targets = new Map(copy.targets);
+  for (const path of source.keys()) targets.set(path, { node: undefined });
+  return planOf({ ...copy, mode: 'move', targets }, new Map([...destination, ...source]));
+}
+
+/** True if a step replaces data, rather than completing an interrupted create. */
+export const overwrites = ({ op, before }: Step): boolean => op === 'setData' && !isUnfilled(before!);

@@ -1,0 +1,58 @@
+// Handlers that export, import, copy, move and delete subtrees.
+
+import { ProblemError } from '@corral/api';
+import { HistoryError } from '../../../history/archive.ts';
+import type { TreeCall, TreeHandlers } from '../context/call.ts';
+import { applyForCaller, stepsJson } from '../operations/plans.ts';
+import { checkChange, checkSchedule } from '../subtrees/check.ts';
+import { planChange } from '../subtrees/plan.ts';
+import { exportOf } from '../subtrees/source.ts';
+import { refusalFor } from '../web/callers.ts';
+
+/** Each request holds its subtree in memory. */
+const runningMax = 2;
+
+function limiter(what: string) {
+  let running = 0;
+  return async <T>(call: TreeCall, work: () => Promise<T>): Promise<T> => {
+    const refusal = refusalFor(call.caller, 'read');
+    if (refusal !== undefined) throw refusal;
+    if (running === runningMax)
+      throw new ProblemError('TooManyRequests', `${runningMax} ${what} are in progress, which is the limit`);
+    running++;
+    try {
+      return await work();
+    } catch (error) {
+      throw error instanceof HistoryError ? new ProblemError('Conflict', error.message) : error;
+    } finally {
+      running--;
+    }
+  };
+}
+
+export function subtreeHandlers() {
+  const [exporting, changing] = [limiter('exports'), limiter('changes of subtrees')];
+  return {
+    'POST /subtree/export': ({ body }, call) => exporting(call, () => exportOf(body, call)),
+    'POST /subtree/plan': ({ body: { change } }, call) =>
+      changing(call, async () => {
+        const plan = await planChange(change, call);
+        await checkChange(plan, call);
+        await checkSchedule(plan, call);
+        return {
+          ...(await stepsJson(plan, call)),
+          ...(change.action === 'move' && { transactions: 1 }),
+          ephemerals: plan.steps.filter(({ before }) => before?.kind === 'ephemeral').length,
+        };
+      }),
+    'POST /subtree/apply': ({ body }, call) =>
+      changing(call, async () => {
+        const plan = await planChange(body.change, call);
+        if (plan.id !== body.plan)
+          throw new ProblemError('Conflict', 'nodes have changed since the plan, so nothing was written; plan again');
+        await checkChange(plan, call);
+        const { transactions, changed } = await applyForCaller(body.change.action, plan, call.tree);
+        return { steps: plan.steps.length, transactions, changedMeanwhile: changed.length };
+      }),
+  } satisfies Partial<TreeHandlers>;
+}

@@ -1,0 +1,75 @@
+// Plans an import, copy, move or delete with the subtree writer.
+
+import { ProblemError } from '@corral/api';
+import type { SubtreeChange } from '@corral/api';
+import { absolutePath, below, byteText, parentPath } from '@corral/protocol';
+import { isWithin } from '../../../history/scope.ts';
+import { goalOfCopy, overwrites, planOfMove, sparingRoot } from '../../../history/writer/copy.ts';
+import type { SourceNode } from '../../../history/writer/copy.ts';
+import { inTurns, listText } from '../../../history/writer/goal.ts';
+import type { Target } from '../../../history/writer/goal.ts';
+import { readLive, readVisible } from '../../../history/writer/live-tree.ts';
+import { planOf } from '../../../history/writer/plan.ts';
+import type { Plan } from '../../../history/writer/plan.ts';
+import type { TreeCall } from '../context/call.ts';
+import { liveNodeBytes, memoryMax } from '../operations/session-tree.ts';
+import { importedNodes, maskedData, readSource, readSubtrees, topsOf } from './source.ts';
+
+type Change<A> = Extract<SubtreeChange, { action: A }>;
+
+export async function planChange(change: SubtreeChange, call: TreeCall): Promise<Plan> {
+  if (change.action === 'import') return planCopy(await importedNodes(change.nodes, change, budget()), change, call);
+  const tops = topsOf(change);
+  if (change.action !== 'copy' && tops.includes('/'))
+    throw new ProblemError('BadRequest', `cannot ${change.action} the root; select its children`);
+  if (change.action === 'delete') return planDelete(tops, call);
+  if (change.to === change.path || tops.some((top) => isWithin(change.to, top)))
+    throw new ProblemError('BadRequest', `the destination ${change.to} is the source, or inside it`);
+  if (change.action === 'move') return planMove(tops, change, call);
+  const { nodes, skipped } = await readSource(change, call);
+  return { ...(await planCopy(nodes, change, call)), skipped };
+}
+
+/** Limits the memory of paths that come from a request: a short one can imply many long paths. */
+function budget(): (path: string) => void {
+  let bytes = 0;
+  return (path) => {
+    bytes += liveNodeBytes + path.length;
+    if (bytes > memoryMax) throw new ProblemError('TooLarge', `the plan exceeds ${byteText(memoryMax)}; use the CLI`);
+  };
+}
+
+async function planCopy(nodes: SourceNode[], change: Change<'import' | 'copy'>, call: TreeCall): Promise<Plan> {
+  const only = change.existing === 'skip' ? 'existence' : 'content';
+  const goal = sparingRoot(await goalOfCopy(nodes, { ...change, existing: { only }, onTarget: budget() }));
+  const live = await readLive(call.tree.live(memoryMax), goal);
+  // The plan would reveal whether a guess equals the hidden data.
+  await inTurns(live.keys(), (path) => {
+    if (goal.targets.get(path)!.only === 'content' && call.isMasked(path)) throw maskedData(path);
+  });
+  const plan = await planOf(goal, live);
+  const conflicts = change.existing === 'fail' ? plan.steps.filter(overwrites).map(({ path }) => path) : [];
+  if (conflicts.length === 0) return plan;
+  throw new ProblemError('NodeExists', `${listText(conflicts)} with other data; choose to keep or to overwrite it`);
+}
+
+async function planMove(tops: readonly string[], change: Change<'move'>, call: TreeCall): Promise<Plan> {
+  const { nodes, skipped, live: source } = await readSource(change, call);
+  if (skipped.length > 0) throw new ProblemError('Conflict', `${skipped[0].path} is ephemeral and cannot be moved`);
+  const goal = await goalOfCopy(nodes, { ...change, existing: { expected: null }, onTarget: budget() });
+  const live = await readVisible(call.tree.live(memoryMax), goal);
+  const taken = tops.map((top) => absolutePath(change.to, below(change.path, top))).find((path) => live.has(path));
+  if (taken !== undefined) throw new ProblemError('NodeExists', `${taken} exists, and a move replaces nothing`);
+  return planOfMove(goal, live, source);
+}
+
+async function planDelete(tops: readonly string[], call: TreeCall): Promise<Plan> {
+  // The parent's ACL decides whether its children may be deleted.
+  const targets = new Map<string, Target>([[parentPath(tops[0]), { node: undefined, only: 'nothing' }]]);
+  const live = new Map(await readVisible(call.tree.live(memoryMax), { at: 0, targets }));
+  await inTurns(await readSubtrees(tops, call), ([path, node]) => {
+    live.set(path, node);
+    targets.set(path, { node: undefined });
+  });
+  return planOf({ at: 0, mode: 'delete', targets }, live);
+}

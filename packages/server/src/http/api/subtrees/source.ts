@@ -1,0 +1,128 @@
+// Reads the nodes to export, import, copy, move or delete.
+
+import { setImmediate } from 'node:timers/promises';
+import { ProblemError, checked, exportedNode } from '@corral/api';
+import type { ExportedNode, RouteOutput, RouteRequest } from '@corral/api';
+import { absolutePath, below, openAcl, pathProblem } from '@corral/protocol';
+import type { Acl } from '@corral/protocol';
+import type { NodeState } from '../../../history/nodes.ts';
+import { isMasked } from '../../../history/writer/acls.ts';
+import type { SourceNode } from '../../../history/writer/copy.ts';
+import { inTurns } from '../../../history/writer/goal.ts';
+import { readLive } from '../../../history/writer/live-tree.ts';
+import type { LiveNodes, LiveTree } from '../../../history/writer/live-tree.ts';
+import type { Skipped } from '../../../history/writer/plan.ts';
+import { aclEntryJson, aclOf, bytesOf, contentJson } from '../common/values.ts';
+import type { TreeCall } from '../context/call.ts';
+import { listedMax } from '../operations/plans.ts';
+import { memoryMax } from '../operations/session-tree.ts';
+import { parseEmbedded } from '../web/body.ts';
+
+type Export = RouteRequest<'POST /subtree/export'>['body'];
+type Selection = Pick<Export, 'path' | 'children'>;
+
+const statWindow = 32;
+
+/** The roots of the selected subtrees. */
+export function topsOf({ path, children }: Selection): string[] {
+  for (const name of children ?? []) {
+    const problem = pathProblem(`/${name}`);
+    if (problem !== undefined) throw new ProblemError('BadRequest', `children: ${problem}`);
+  }
+  return children === undefined ? [path] : [...new Set(children)].map((name) => absolutePath(path, `/${name}`));
+}
+
+/** Throws NoAuth if a node is unreadable. Missing subtrees are left out. */
+export async function readSubtrees(tops: readonly string[], call: TreeCall): Promise<LiveNodes> {
+  const tree = call.tree.live(memoryMax);
+  await tree.sync();
+  // Each sync would reset the memory limit.
+  const reader: LiveTree = {
+    ...tree,
+    sync: () => Promise.resolve(),
+    read(paths) {
+      call.signal.throwIfAborted();
+      return tree.read(paths);
+    },
+  };
+  const nodes = new Map<string, NodeState>();
+  await inTurns(tops, async (top) => {
+    const live = await readLive(reader, { at: 0, targets: new Map(), prunes: top });
+    await inTurns(live, ([path, node]) => void nodes.set(path, node));
+  });
+  return nodes;
+}
+
+export const maskedData = (path: string): ProblemError =>
+  new ProblemError('Forbidden', `console.mask hides the data of ${path}; use the CLI`, { path });
+
+function writable(acl: readonly Acl[], path: string): readonly Acl[] {
+  if (!isMasked(acl)) return acl;
+  const advice = 'read the node with the admin permission, or omit the ACLs';
+  throw new ProblemError('NoAuth', `the ACL of ${path} has masked hashes, which would lock its owners out: ${advice}`);
+}
+
+/** Reads a selection whose data the caller will be able to see, at another path or in a file. */
+export async function readSource(selection: Selection & { readonly acl: boolean }, call: TreeCall) {
+  const tops = topsOf(selection);
+  const live = await readSubtrees(tops, call);
+  const missing = tops.find((top) => !live.has(top));
+  if (missing !== undefined) throw new ProblemError('NoNode', `${missing} does not exist`, { path: missing });
+  const [nodes, skipped]: [SourceNode[], Skipped[]] = [[], []];
+  await inTurns([...live.keys()].sort(), async (path) => {
+    call.signal.throwIfAborted();
+    const { kind, ttlMs, data, sequence, acl: stored } = live.get(path)!;
+    if (kind === 'ephemeral') return void skipped.push({ path, reason: 'ephemeral' });
+    if (call.isMasked(path)) throw maskedData(path);
+    let acl = selection.acl ? stored : openAcl;
+    // A server's own tree has the hashes even if the caller may not see them.
+    if (acl.some(({ id }) => id.scheme === 'digest')) acl = writable(aclOf((await call.tree.acl(path)).acl), path);
+    nodes.push({ path: below(selection.path, path), kind, ttlMs, data, acl, sequence });
+  });
+  return { live, nodes, skipped };
+}
+
+export async function exportOf(request: Export, call: TreeCall): Promise<RouteOutput<'POST /subtree/export'>> {
+  const { nodes, skipped } = await readSource(request, call);
+  const rowOf = async ({ path, kind, ttlMs, data: bytes, acl, sequence }: SourceNode): Promise<ExportedNode> => {
+    const stat = await call.tree.peek(absolutePath(request.path, path));
+    const { data, encoding } = contentJson(bytes, false);
+    return {
+      path,
+      type: kind as ExportedNode['type'],
+      ...(kind === 'ttl' && { ttl: ttlMs }),
+      data,
+      encoding,
+      acl: acl.map(aclEntryJson),
+      ...(stat && { ctime: new Date(stat.ctime).toISOString() }),
+      ...(request.counters && { sequence }),
+    };
+  };
+  const rows: ExportedNode[] = [];
+  while (rows.length < nodes.length) {
+    await setImmediate();
+    call.signal.throwIfAborted();
+    rows.push(...(await Promise.all(nodes.slice(rows.length, rows.length + statWindow).map(rowOf))));
+  }
+  return { nodes: rows, skipped: skipped.slice(0, listedMax), skippedTotal: skipped.length };
+}
+
+/** Parses the lines of an import. */
+export async function importedNodes(
+  lines: string,
+  keeps: { readonly acl: boolean },
+  onNode: (path: string) => void,
+): Promise<SourceNode[]> {
+  const nodes = new Map<string, SourceNode>();
+  await inTurns(lines.matchAll(/\S[^\n]*/g), ([line]) => {
+    const name = `nodes.${nodes.size}`;
+    const row = checked(name, exportedNode, parseEmbedded(line, name));
+    const [path, { type: kind, ttl = 0, sequence }] = [below('/', row.path), row];
+    onNode(path);
+    if (nodes.has(path)) throw new ProblemError('BadRequest', `${name}: its path appears twice`);
+    if ((kind === 'ttl') !== ttl > 0) throw new ProblemError('BadRequest', `${name}: ttl and the type ttl go together`);
+    const acl = keeps.acl && row.acl ? writable(aclOf(row.acl), path || '/') : openAcl;
+    nodes.set(path, { path, kind, ttlMs: ttl, data: bytesOf(row), acl, sequence });
+  });
+  return [...nodes.values()];
+}
