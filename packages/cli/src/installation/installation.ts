@@ -37,12 +37,12 @@ export async function readInstallation(start: Start): Promise<Installation> {
     commandLine,
     start.home ?? ownHome(),
   );
-  if (start.role === 'client') return found;
+  if (start.role === 'client') return { ...found, unread: editedScripts(start.binDir, 'zkCli') };
   const others = unreadVariables(
     foreignVariables.filter((name) => !names.includes(name)),
     variables,
   );
-  return { ...found, unread: [...found.unread, ...others, ...editedScripts(start.binDir)] };
+  return { ...found, unread: [...found.unread, ...others, ...editedScripts(start.binDir, 'zkServer')] };
 }
 
 /** Adds the options of a JVM that is started in this state with this command line. */

@@ -3,10 +3,10 @@
 import { dirname, resolve } from 'node:path';
 import type { ProcessState } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
-import { isImageConfig } from './files.ts';
+import { codeOf, isImageConfig } from './files.ts';
 import { readInstallation, serverEnv } from './installation.ts';
 import { jvmVariables } from './java-options.ts';
-import { foreignVariables, unreadFiles, unreadVariables } from './unread.ts';
+import { foreignVariables, sourcing, unreadFiles, unreadVariables } from './unread.ts';
 
 /** In the image, it replaces zkServer.sh and applies the start files. Elsewhere it only names them. Throws UsageError. */
 export async function plainServerEnv(
@@ -23,8 +23,28 @@ export async function plainServerEnv(
     return serverEnv(found);
   }
   const files = configFile === undefined ? [] : unreadFiles(dirname(resolve(cwd, configFile)), []);
-  const unread = [...files, ...unreadVariables([...jvmVariables, ...foreignVariables], env)];
-  // With SERVER_JVMFLAGS, as in the unit of `init --from`, the operator has chosen the properties.
-  const isChosen = env['SERVER_JVMFLAGS'] !== undefined;
-  return serverEnv({ env, unread: isChosen ? unread.map(({ where }) => ({ text: '', where })) : unread });
+  // With only properties in SERVER_JVMFLAGS, as in the unit of `init --from`, the operator has replaced the files.
+  const isChosen = env['SERVER_JVMFLAGS']?.split(/\s+/).every((word) => /^(-D|$)/.test(word)) === true;
+  const opaque = [
+    ...['SERVER_JVMFLAGS', 'JVMFLAGS'].filter((name) => argumentFile.test(env[name] ?? '')),
+    ...(isChosen ? [] : [...new Set(files.map(({ where }) => where))].filter(isOpaque)),
+  ];
+  if (opaque.length > 0)
+    throw new UsageError(
+      `${opaque.join(', ')}: may hold security settings that corral server cannot evaluate; use zkServer, or pass only -D properties in SERVER_JVMFLAGS`,
+    );
+  const variables = unreadVariables([...jvmVariables, ...foreignVariables], env);
+  return serverEnv({ env, unread: [...files.filter(({ text }) => !isChosen || text === ''), ...variables] });
+}
+
+const argumentFile = /(^|\s|(FLAGS|OPTS|OPTIONS)\+?=["']?)(@|-XX:VMOptionsFile=)/;
+const commandAsOption = /(FLAGS|OPTS|OPTIONS)\+?=(.*\s)?"?(\$\(|`)/;
+
+/** True if the file is unreadable, or takes options from another file or a command. */
+function isOpaque(file: string): boolean {
+  const errors: string[] = [];
+  const lines = codeOf(file, errors);
+  return (
+    errors.length > 0 || lines.some((line) => [sourcing, argumentFile, commandAsOption].some((one) => one.test(line)))
+  );
 }

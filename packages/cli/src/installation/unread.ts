@@ -25,14 +25,20 @@ export function unreadFiles(confDir: string, read: readonly string[]): JavaOptio
     });
 }
 
-/** Properties that were written into zkServer.sh itself, or its backup, or the scripts for Windows. */
-export function editedScripts(binDir: string | undefined): JavaOption[] {
+export const sourcing = /(^|[;&|]\s*|(then|do)\s+)(\.|source|eval)\s/;
+
+/** Properties that were written into the script itself, or its backup, or the scripts for Windows. */
+export function editedScripts(binDir: string | undefined, script: 'zkServer' | 'zkCli'): JavaOption[] {
   if (binDir === undefined || !existsSync(binDir)) return [];
   return readdirSync(binDir)
-    .filter((name) => /^zkServer\.(sh|cmd)|^zkEnv\.cmd$/.test(name))
+    .filter((name) => [`${script}.sh`, `${script}.cmd`, 'zkEnv.cmd'].some((start) => name.startsWith(start)))
     .map((name) => join(binDir, name))
     .filter((file) => lstatSync(file).isFile())
-    .flatMap((file) => propertiesIn(codeOf(file).join(' '), file));
+    .flatMap((where) => {
+      const lines = codeOf(where);
+      const sources = lines.some((line) => sourcing.test(line) && !line.includes('zkEnv.sh'));
+      return [...(sources ? [{ text: '', where }] : []), ...propertiesIn(lines.join(' '), where)];
+    });
 }
 
 /** Variables of Debian's service, Kafka's scripts and Cloudera's. */

@@ -50,6 +50,7 @@ test('".." after a link leads to the same files as for Java, or to an error', as
 test('without a zoo.cfg, zkServer starts only on a named data directory', async () => {
   rmSync(join(cwd, 'conf'), { recursive: true });
   await expect(zkServer()).rejects.toThrow('conf/zoo.cfg: there is no such file');
+  await expect(zkServer('start', { ZOOCFG: 'absent.cfg', ZOO_DATA_DIR: '/x' })).rejects.toThrow('absent.cfg');
   expect((await zkServer('start --data-dir /x')).dataDir).toBe('/x');
   expect((await zkServer('start', { ZOO_CONF_DIR: cwd, ZOO_DATA_DIR: '/x' })).dataDir).toBe('/x');
 });
@@ -105,6 +106,16 @@ test('corral server names a start file, and does not lose its protection', async
   await expect(server({}, 'conf/zoo.cfg')).rejects.toThrow('java.env is not applied');
   expect((await server({}, 'conf/zoo.cfg', flag)).ignored).toMatchObject([{ key: join(cwd, 'conf/java.env') }]);
 });
+
+test.each([plain, '. secure.sh', 'JVMFLAGS=@more', 'JVMFLAGS="$(cat more)"'])(
+  'corral server refuses %j until properties replace it',
+  async (text) => {
+    put('conf/java.env', text);
+    await expect(server({ SERVER_JVMFLAGS: '-Xmx1g' }, 'conf/zoo.cfg')).rejects.toThrow('java.env');
+    await server({ SERVER_JVMFLAGS: '' }, 'conf/zoo.cfg');
+    await expect(server({ SERVER_JVMFLAGS: '', KAFKA_OPTS: flag }, 'conf/zoo.cfg')).rejects.toThrow('KAFKA_OPTS');
+  },
+);
 
 test('the doctor reads start files, and runs them only on request', async () => {
   const doctor = async (runStartFiles = false): Promise<string> => {

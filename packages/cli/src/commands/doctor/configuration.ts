@@ -15,9 +15,10 @@ export async function reviewFile(file: string, options: InspectOptions, context:
   const argv = [resolve(file)];
   const java = await inspectInstallation(argv[0], own, options);
   // A user who passes the flags needs no evaluation of the start files.
-  const isGiven = java.output === undefined && (env['SERVER_JVMFLAGS'] ?? env['JVMFLAGS']) !== undefined;
+  const isGiven =
+    java.output === undefined && ['SERVER_JVMFLAGS', 'JVMFLAGS'].some((name) => env[name]?.includes('-D'));
   const found: Findings = java.doubts.map((text) => ({
-    level: isGiven && java.files.length > 0 ? 'note' : 'problem',
+    level: isGiven && /not evaluated|depends on a command/.test(text) ? 'note' : 'problem',
     text,
   }));
   if (found.length > 0 && java.output === undefined && !java.isRunning)

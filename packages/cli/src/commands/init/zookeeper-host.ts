@@ -77,6 +77,9 @@ export async function examineHost(file: string, options: InspectOptions, { PATH,
     `the server is ${program.join(' ')}, which ${user} must be able to run`,
     ...(!java.isRunning && options.jvmFlags === undefined ? [notSeen] : []),
     ...notes,
+    ...Object.keys(java.env)
+      .filter((name) => name.startsWith('KRB5'))
+      .map((name) => `${name} is left out: add it to corral.env`),
     ...all.filter(({ level }) => level === 'note').map(({ key, reason }) => `-D${key} is left out: ${reason}`),
     ...(machine.length === 0 ? [] : [`Corral needs none of these options of Java: ${machine.join(' ')}`]),
     ...changedDefaults(new Set(set)),

@@ -45,7 +45,9 @@ export function registerHealth(program: Command, context: Context): void {
 
 async function configOf(file: string | undefined, context: Context): Promise<Config> {
   const { plainServerEnv } = await import('../../installation/plain-server.ts');
-  const env = file === undefined ? await plainServerEnv(file, { env: context.env, cwd: process.cwd() }) : context.env;
+  // A server that was started in another way may be healthy although `corral server` would refuse.
+  const own = { env: context.env, cwd: process.cwd() };
+  const env = file === undefined ? await plainServerEnv(file, own).catch(() => own.env) : own.env;
   const { ConfigError, loadConfig } = await import('@corral/server');
   try {
     return loadConfig({ argv: file === undefined ? [] : [file], env, cwd: process.cwd() }).config;

@@ -29,8 +29,8 @@ export async function resolveZkServer(service: Service): Promise<Service | undef
   const starts = verb !== 'stop' && verb !== 'status';
   if (starts && found.doubts.length > 0) throw new UsageError(found.doubts.join('\n'));
   for (const doubt of found.doubts) context.stderr.write(`warning: ${doubt}\n`);
-  const isDirNamed = Boolean(confDir ?? env['ZOOCFGDIR']);
-  const argv = withConfigFile(args.slice(1), found, { env, starts, isDirNamed });
+  const expectsFile = [confDir, env['ZOOCFGDIR'], env['ZOOCFG'], ...found.files].some(Boolean);
+  const argv = withConfigFile(args.slice(1), found, { env, starts, expectsFile });
   const file = configArgument(argv);
   const beside = file === undefined ? [] : unreadFiles(dirname(locate(found.cwd, file)), found.files);
   context.enter?.(found);
@@ -47,7 +47,7 @@ export async function resolveZkServer(service: Service): Promise<Service | undef
 function withConfigFile(
   argv: readonly string[],
   { variables, cwd }: Installation,
-  { env, starts, isDirNamed }: { readonly env: Env; readonly starts: boolean; readonly isDirNamed: boolean },
+  { env, starts, expectsFile }: { readonly env: Env; readonly starts: boolean; readonly expectsFile: boolean },
 ): readonly string[] {
   const given = configArgument(argv);
   if (given !== undefined) {
@@ -59,7 +59,7 @@ function withConfigFile(
   const isOfImage = isImageConfig(file, env);
   if (file !== undefined && existsSync(file)) return isOfImage ? argv : [file, ...argv];
   const hasFlag = argv.some((word) => /^(--data-dir|-D(zookeeper\.)?dataDir)(=|$)/.test(word));
-  if (hasFlag || ((isOfImage || !isDirNamed) && (env['ZOO_DATA_DIR'] || !starts))) return argv;
+  if (hasFlag || ((isOfImage || !expectsFile) && (env['ZOO_DATA_DIR'] || !starts))) return argv;
   throw new UsageError(
     `${file ?? 'zoo.cfg'}: there is no such file; name its directory with --config or ZOOCFGDIR, or run corral server for the defaults`,
   );

@@ -31,6 +31,8 @@ export async function enterInstallation(
   if (found.output === undefined && found.doubts.length > 0) throw new ShellError(found.doubts.join('\n'));
   if (found.output) context.stderr.write(found.output);
   for (const doubt of found.doubts) warn(context, doubt);
+  for (const file of new Set(found.unread.map(({ where }) => where)))
+    warn(context, `the settings in ${file} are not applied; move them to CLIENT_JVMFLAGS`);
   context.enter?.(found);
   return found;
 }

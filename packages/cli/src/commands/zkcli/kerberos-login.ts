@@ -1,6 +1,7 @@
 // Makes MIT's Kerberos library choose the credentials and the service that Java's would.
 
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SaslMechanism } from '@corral/client';
@@ -68,7 +69,8 @@ function exchange(
 ): ReturnType<SaslMechanism['start']> {
   let current: Initiator | undefined;
   const begin = async (challenge: Uint8Array): Promise<Uint8Array | null> => {
-    const canonical = canonicalizes ? await helper.call('canonicalHost', host) : host;
+    // Java looks up the name of an address even if canonicalization is off.
+    const canonical = canonicalizes || isIP(host) !== 0 ? await helper.call('canonicalHost', host) : host;
     // Java derives the realm from the host, even if the principal has one. The name as written is the fallback.
     const services = [
       ...(servicePrincipal.includes('/')
