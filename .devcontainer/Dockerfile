@@ -4,6 +4,7 @@ FROM golang:1.26-bookworm AS go
 FROM mambaorg/micromamba:2 AS micromamba
 
 FROM node:24-bookworm
+ENV LANG=C.UTF-8
 COPY --from=go /usr/local/go /usr/local/go
 COPY --from=micromamba /bin/micromamba /usr/local/bin/micromamba
 RUN ln -s ../go/bin/go /usr/local/bin/go \
