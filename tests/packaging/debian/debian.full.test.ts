@@ -104,6 +104,18 @@ test('the package is installed, started, upgraded and removed', async () => {
     await shell('corral create /kept value');
   });
 
+  await step("the README's undo works for an ordinary user at a terminal", async () => {
+    const [, block] = /## Undo a mistake\n[^]*?```sh.*\n([^]*?)```/.exec(readFileSync(asset('README.md'), 'utf8'))!;
+    const [remove, history, restore] = block.split('\n').map((line) => line.replace(/ *#.*/, ''));
+    const type = (line: string) => shell(`echo y | runuser -u alice -- script -qec '${line}' /dev/null`);
+    await shell('useradd --create-home alice; corral create /app hello; corral create /app/child world');
+    await type(remove);
+    await expect(shell('corral get /app')).rejects.toThrow('NoNode');
+    expect(await type(history)).toContain('hello');
+    await type(restore);
+    expect(await shell('corral get /app; corral get /app/child')).toBe('helloworld');
+  });
+
   await step('runs confined, and logs to the journal', async () => {
     const pid = (await mainPid()).trim();
     const status = await shell(`cat /proc/${pid}/status`);
