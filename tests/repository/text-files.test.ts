@@ -26,7 +26,7 @@ function rawReads(source: string): number {
   // Elsewhere, a bare readFile is a parameter that returns decoded text.
   const hasOwn = /\breadFile\b[^;]*('node:fs|snapshot-disk)|('node:fs|snapshot-disk)[^;]*\.readFile\(/.test(source);
   const read = hasOwn ? /\breadFile(Sync)?\(/ : /\b(readFileSync|(context|fs|promises)\.readFile)\(/;
-  const isFine = /\b(decode(File|Text|Pem)|\w+MembersFile)\(|['`]\/proc\//;
+  const isFine = /\b(decode(File|Text|Pem)|parseCommented|\w+MembersFile)\(|['`]\/proc\//;
   return source.split(/;\n/).filter((statement) => read.test(statement) && !isFine.test(statement)).length;
 }
 

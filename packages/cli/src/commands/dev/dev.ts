@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import type { Playground } from './playground.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
+import { decodePem } from '../../lib/user-input.ts';
 import { parseCount } from '../../lib/values.ts';
 import { aborted, colorsFor, examples } from '../../lib/verb.ts';
 import type { Colors } from '../../lib/verb.ts';
@@ -125,7 +126,7 @@ async function seed({ connectString, caFile }: Playground, file: string, context
   const nodes = writable((await readExportFile(file, context)).nodes, '/', { acl: true });
   const client = await connect(
     connectString,
-    caFile === undefined ? {} : { tls: { ca: Buffer.from(await context.readFile(caFile)).toString() } },
+    caFile === undefined ? {} : { tls: { ca: decodePem(caFile, await context.readFile(caFile)) } },
   );
   try {
     // Create only missing nodes, so that changes made in an earlier --persist run are kept.
