@@ -153,7 +153,7 @@ module.exports = {
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/security/authority\\.ts$',
           '^packages/server/src/(platform/index|cluster/index|history/index|history/moment)\\.ts$',
-          '^packages/server/src/(embedded|text)\\.ts$',
+          '^packages/server/src/(console|embedded|text)\\.ts$',
           '^packages/sim/src/events\\.ts$',
           '(?<!^packages)/testing/',
         ],

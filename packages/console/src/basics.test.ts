@@ -96,6 +96,7 @@ it('keys the reasons in Chinese by texts that the server still has', () => {
   const directory = new URL('../../server/src/', import.meta.url);
   const source = readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .filter((file) => /(?<!\.test)\.ts$/.test(file))
+    .concat('../../cli/src/commands/console/survey.ts')
     .map((file) => readFileSync(new URL(file, directory), 'utf8'))
     .join('\n');
   // The server fills in numbers at run time.

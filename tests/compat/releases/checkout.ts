@@ -11,6 +11,7 @@ import type { ServerOptions } from '../../harness/server.ts';
 const published = ['client', 'recipes', 'testing', 'server', 'cli'];
 const unpublished = [
   '@corral/server/cluster',
+  '@corral/server/console',
   '@corral/server/embedded',
   '@corral/server/history',
   '@corral/server/moment',

@@ -133,7 +133,7 @@ function linesOf(files: readonly string[]): string[][] {
     'diff /h /acl', 'diff /h /acl --acl', 'sync /h /h/to -n', 'lock /locks/job --list', 'semaphore /locks/job --list',
     'elect /locks/job --list', 'queue peek /q', 'queue take /q', 'queue size /q', 'queue dead /q', 'counter get /h',
     'context ls', 'completion bash', 'complete ls /h/', 'cheat', 'explain @', `cli -server 127.0.0.1:${corral.port} get /h`, `cli -server 127.0.0.1:${corral.port} getAcl /acl`,
-    'sim --seed 1 --steps 10', 'dev --port 0', 'bench --seconds 1', 'edit /h', 'touch /h', 'cp /h /h2 -r', 'mv /h2 /h3 -r -y',
+    'sim --seed 1 --steps 10', 'dev --port 0', 'console --port 0', 'bench --seconds 1', 'edit /h', 'touch /h', 'cp /h /h2 -r', 'mv /h2 /h3 -r -y',
     'barrier raise /b', 'barrier lift /b', 'barrier wait /b', 'nonsense@',
   ].map((line) => line.split(' ').map((part) => part.replace('@', evil))); // prettier-ignore
   return [
@@ -236,6 +236,7 @@ describe('hostile text', () => {
           'bench',
           'sim',
           'dev',
+          'console',
           'edit',
           'import',
           'import-zk',

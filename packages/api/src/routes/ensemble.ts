@@ -62,6 +62,13 @@ const health = z.object({
     .describe('`degraded`: a member does not serve, but a quorum does. `down`: this server sees no quorum'),
   ensemble,
   events: z.array(ensembleEvent).describe('The last 100 events since this server started, newest first'),
+  session: z
+    .object({
+      problem: z.string().nullable().describe('Why there is no session'),
+      expiredAt: time.nullable().describe('When a session last expired'),
+    })
+    .optional()
+    .describe('Only from `corral console`: its session with the ensemble'),
 });
 
 const alert = z.object({
@@ -109,6 +116,10 @@ const overview = z.object({
   sessions: count,
   watches: count,
   apiWatches: count.describe('The part of `watches` that the HTTP API and the console have set'),
+  unknown: z
+    .array(z.enum(['uptimeMs', 'nodes', 'dataBytes', 'sessions', 'watches']))
+    .optional()
+    .describe('Only from `corral console`: the fields that are 0 because no allowed four-letter word reports them'),
 });
 
 const percentile = z.array(z.number().nullable());

@@ -28,6 +28,16 @@ const me = z
       id: z.int().nullable().describe('The server id; null for a standalone server'),
       version: z.string().describe("Corral's version"),
     }),
+    remote: z
+      .object({
+        cluster: z.string(),
+        clusters: z
+          .array(z.string())
+          .describe('The values of the query parameter `cluster`, which every route accepts'),
+        hasHistory: z.boolean(),
+      })
+      .optional()
+      .describe('Only from `corral console`. The names are empty before a login'),
   })
   .meta({ id: 'Me' });
 export type Me = z.output<typeof me>;

@@ -112,6 +112,10 @@ export const treeRoutes = {
       tooLong: count.describe(
         'Nodes of this page that `glob` and `regex` skipped: their paths have over 1024 characters, or fewer for a large pattern',
       ),
+      oversized: z
+        .array(z.string())
+        .optional()
+        .describe('Only from `corral console`: nodes of this page whose child lists are too large, and were skipped'),
       next,
       zxid,
     }),

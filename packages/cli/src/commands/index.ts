@@ -45,6 +45,7 @@ export const commands: readonly CommandRow[] = [
   row('Everyday', 'tree', () => import('./data/tree.ts')),
   row('Everyday', 'watch', () => import('./data/watch.ts')),
   row('Everyday', 'cli', () => import('./zkcli/help.ts')),
+  row('Everyday', 'console', () => import('./console/console.ts')),
   row('Everyday', 'dev', () => import('./dev/dev.ts')),
   row('Everyday', 'context', () => import('./context/context.ts')),
   row('More node commands', 'find', () => import('./data/find.ts')),

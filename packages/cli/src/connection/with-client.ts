@@ -35,6 +35,12 @@ export interface Task {
   readonly withoutChroot?: <T>(work: (task: Task) => Promise<T>) => Promise<T>;
 }
 
+export async function clientOptions(target: Target): Promise<ClientOptions> {
+  const tls = target.tls === undefined ? {} : { tls: target.tls };
+  const sasl = (target.sasl ?? target.kerberos) && (await import('./sasl.ts')).saslOption(target);
+  return { auth: target.auth, ...frameLimits, ...tls, ...sasl, ...(target.name && { name: target.name }) };
+}
+
 export async function withClient<T>(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
   lifetime: 'one command' | 'until interrupted',
@@ -46,10 +52,7 @@ export async function withClient<T>(
   let retries = 0;
   const briefly: RetryDelay = (attempt) => (attempt <= retries ? attempt * reconnectStepMs : null);
   const retry = lifetime === 'one command' ? { retry: briefly } : {};
-  const tls = target.tls === undefined ? {} : { tls: target.tls };
-  const sasl = (target.sasl ?? target.kerberos) && (await import('./sasl.ts')).saslOption(target);
-  const options = { timeout, auth: target.auth, ...frameLimits, ...tls, ...sasl, ...retry, ...more };
-  const client = await connect(target.server, { ...options, ...(target.name && { name: target.name }) });
+  const client = await connect(target.server, { timeout, ...(await clientOptions(target)), ...retry, ...more });
   retries = reconnectsMax;
   try {
     const root = { target: { ...target, server: removeChroot(target.server) }, timeout };
@@ -60,5 +63,5 @@ export async function withClient<T>(
 }
 
 /** Strips the chroot from a connection string, but keeps the query string of a URL. */
-const removeChroot = (server: string): string =>
+export const removeChroot = (server: string): string =>
   server.includes('://') ? server.replace(/(:\/\/[^/?]*)[^?]*/, '$1') : server.split('/')[0];

@@ -35,7 +35,7 @@ export async function survey(
 }
 
 /** Gets the server id from `conf`, or else its lowest byte from the id of a new session. */
-async function serverIdOf(
+export async function serverIdOf(
   target: Target,
   endpoint: Port,
   queryMs: number,

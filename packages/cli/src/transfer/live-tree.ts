@@ -25,6 +25,10 @@ interface EncodedSender {
   ): Promise<{ body: Uint8Array; zxid: number }>;
 }
 
+/** Sends a request whose record is encoded, with full paths. It is not repeated after a connection loss. */
+export const sendEncoded = (task: Task, op: OpName, path: string, body: Uint8Array) =>
+  unthrottled(task, () => (task.client.multi() as unknown as EncodedSender).sendEncoded(op, path, body, task.call));
+
 /** Every server accepts a request of this size. */
 const smallBytes = 3000;
 
@@ -59,10 +63,7 @@ export function liveTree(task: Task): LiveTree {
       checkNodeCount('tree', listed);
       return children.filter((path) => client.fullPath(path) !== systemPaths.zookeeper);
     },
-    send: (op, path, body) =>
-      unthrottled(task, () => (client.multi() as unknown as EncodedSender).sendEncoded(op, path, body, call)).catch(
-        codeOf,
-      ),
+    send: (op, path, body) => sendEncoded(task, op, path, body).catch(codeOf),
     accepts: sizeProbe(task),
     identities: () => identities(task),
     addDigest: (credential) => client.addAuth('digest', credential),

@@ -4,6 +4,7 @@ import type { Capability, Me, Problem, ProblemCode, RouteInput, RouteName, Route
 import { signal } from '@preact/signals';
 import { withStorage } from '../preferences.ts';
 import { problems, t } from '../strings/connection.ts';
+import { asScan } from './scans.ts';
 
 /** The user's identities and capabilities, from `GET /me`; undefined until the first response. */
 export const me = signal<Me | undefined>(undefined);
@@ -22,8 +23,16 @@ export const keepCsrfToken = (token: string | null): void =>
 /** False after a request gets no response, until the next response. */
 export const isReachable = signal(true);
 
+/** Defined if `corral console` serves this page. */
+export const remote = (): Me['remote'] => me.value?.remote;
+
 /** True if the user has the capability. Pages hide the controls that the user may not use. */
-export const can = (capability: Capability): boolean => me.value?.can[capability] === true;
+export const can = (capability: Capability): boolean =>
+  // Of the routes that need `inspect`, `corral console` has only the history.
+  me.value?.can[capability] === true && !(capability === 'inspect' && remote());
+
+/** How many children to list with their Stats. Each costs a remote tree one request. */
+export const statsPerPage = (wanted: number): number => (remote() ? Math.min(wanted, 64) : wanted);
 
 /** A request that the server refused. */
 export class ApiError extends Error {
@@ -59,7 +68,8 @@ interface Input {
 /** The URL of a path below /api/v1. It is relative, because a proxy may add a prefix. */
 export function apiUrl(path: string, { params = {}, query = {} }: Input = {}): string {
   const filled = path.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(String(params[name])));
-  const given = Object.entries(query).filter(([, value]) => value !== undefined);
+  const cluster = new URLSearchParams(location.search).get('cluster') ?? undefined;
+  const given = Object.entries({ ...query, cluster }).filter(([, value]) => value !== undefined);
   const search = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
   return `../api/v1${filled}${search && `?${search}`}`;
 }
@@ -79,7 +89,9 @@ type Arguments<N extends RouteName> =
  */
 export function api<N extends RouteName>(name: N, ...[input, signal]: Arguments<N>): Promise<RouteOutput<N>> {
   const [method, path] = name.split(' ');
-  return request(method, path, input ?? {}, signal) as Promise<RouteOutput<N>>;
+  const send = (stop?: AbortSignal) => request(method, path, input ?? {}, stop);
+  const isScan = me.peek()?.remote && (name === 'GET /search' || name === 'GET /space');
+  return (isScan ? asScan(send, signal) : send(signal)) as Promise<RouteOutput<N>>;
 }
 
 /** Untyped form of `api`, for the OpenAPI file. */

@@ -13,8 +13,8 @@ export const health = signal<Health | undefined>(undefined);
 /** Timeout of the health request. Without it, a stalled server's last state would stay on the screen. */
 const timeoutMs = 15_000;
 
-export const isServing = ({ ensemble }: Health): boolean =>
-  ensemble.members.every(({ isSelf, state }) => !isSelf || state === 'serving');
+export const isServing = ({ ensemble, session }: Health): boolean =>
+  !session?.problem && ensemble.members.every(({ isSelf, state }) => !isSelf || state === 'serving');
 
 /** Updates `health`, and retries failed views once the server serves again. */
 export async function checkHealth(): Promise<void> {

@@ -2,7 +2,7 @@
 // one person can prepare it and another can apply it.
 
 import type { Ensemble, Member } from '@corral/api';
-import { api } from '../api/client.ts';
+import { api, remote } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { formatCount } from '../format.ts';
 import { quorumText, roleText, toneOf } from '../overview/members.tsx';
@@ -11,6 +11,7 @@ import { reasonText } from '../overview/wording.ts';
 import { t } from '../strings/cluster.ts';
 import { titles } from '../strings/frame.ts';
 import { t as health } from '../strings/health.ts';
+import { t as remoteText } from '../strings/remote.ts';
 import { Badge, Card, Notice, Page } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
@@ -33,18 +34,20 @@ export function ClusterPage() {
                   <summary>{t.configuration(ensemble.version)}</summary>
                   <pre>
                     <Safe
-                      text={ensemble.members.map(({ id, line }) => `server.${id!}=${line ?? ''}`).join('\n')}
+                      text={ensemble.members
+                        .flatMap(({ id, line }) => (line === null ? [] : `server.${id!}=${line}`))
+                        .join('\n')}
                       lines
                     />
                   </pre>
                 </details>
               )}
             </Card>
-            <Card title={health.timeline} hint={health.timelineHint}>
+            <Card title={health.timeline} hint={remote() ? remoteText.timeline : health.timelineHint}>
               <Timeline />
             </Card>
-            {ensemble.version === null ? (
-              <Notice>{t.standalone}</Notice>
+            {ensemble.version === null || remote() ? (
+              <Notice>{remote() ? remoteText.reconfigure : t.standalone}</Notice>
             ) : (
               <Reconfiguration ensemble={ensemble} onChanged={servers.reload} />
             )}

@@ -2,16 +2,18 @@
 
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { can, isReachable, me } from '../api/client.ts';
+import { can, isReachable, me, remote } from '../api/client.ts';
 import { streamTrouble } from '../api/events.ts';
 import { isLoginOpen, logIn, logOut, refusal } from '../api/login.ts';
 import { t } from '../strings/connection.ts';
+import { t as remoteText } from '../strings/remote.ts';
 import { FormDialog } from '../ui/dialog.tsx';
 import { Badge, Field, Notice, Page } from '../ui/layout.tsx';
 import { useAction } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
 import { Loading, Problem } from '../ui/states.tsx';
 import { OutageNotice } from './health.tsx';
+import { RemoteNotices } from './remote.tsx';
 
 /** The server id, the user's identities, and the login or logout button. */
 export function Account() {
@@ -25,11 +27,11 @@ export function Account() {
     <>
       {server.id !== null && <Badge>{t.server(server.id)}</Badge>}
       {can('read') && !can('write') && (
-        <span title={t.readOnlyWhy}>
+        <span title={remote() ? remoteText.readOnly : t.readOnlyWhy}>
           <Badge tone="warn">{t.readOnly}</Badge>
         </span>
       )}
-      {names.length > 0 && (
+      {names.length > 0 && !remote() && (
         <Badge tone="accent">
           <Safe text={names.join(', ')} max={40} />
         </Badge>
@@ -43,7 +45,8 @@ export function Account() {
 }
 
 function LoginDialog() {
-  const [scheme, setScheme] = useState<'digest' | 'sasl' | 'token'>('digest');
+  const schemes = remote() ? (['token'] as const) : (['digest', 'sasl', 'token'] as const);
+  const [scheme, setScheme] = useState<(typeof schemes)[number]>(schemes[0]);
   const user = useRef<HTMLInputElement>(null);
   const secret = useRef<HTMLInputElement>(null);
   const submit = () => {
@@ -56,7 +59,7 @@ function LoginDialog() {
     <FormDialog title={t.logIn} verb={t.logIn} onSubmit={submit} onClose={() => (isLoginOpen.value = false)}>
       <Field label={t.scheme}>
         <select value={scheme} onChange={(event) => setScheme(event.currentTarget.value as typeof scheme)}>
-          {(['digest', 'sasl', 'token'] as const).map((name) => (
+          {schemes.map((name) => (
             <option value={name}>{t[name]}</option>
           ))}
         </select>
@@ -79,11 +82,12 @@ export function Banner() {
   return (
     <div class="banner">
       {!isReachable.value && <Notice tone="bad">{t.gone}</Notice>}
-      {isReachable.value && <OutageNotice />}
+      {isReachable.value && (remote() ? <RemoteNotices /> : <OutageNotice />)}
       {isReachable.value && trouble && <Notice tone="warn">{t[trouble]}</Notice>}
       {me.value && !can('read') && (
         <Notice tone="warn">
-          {t.loginNeeded} <button onClick={() => (isLoginOpen.value = true)}>{t.logIn}</button>
+          {remote() ? remoteText.tokenNeeded : t.loginNeeded}{' '}
+          <button onClick={() => (isLoginOpen.value = true)}>{t.logIn}</button>
         </Notice>
       )}
       <Problem error={refusal.value} />

@@ -14,6 +14,7 @@ import { Loading, NotLoaded, Problem } from '../ui/states.tsx';
 import { Account, Banner, Gate } from './account.tsx';
 import { HealthBadge } from './health.tsx';
 import { Palette, isPaletteOpen } from './palette.tsx';
+import { ClusterSwitch, ServerOnlyPage, needsServer } from './remote.tsx';
 import './frame.css';
 
 /** The root component of the web console. */
@@ -55,6 +56,7 @@ export function Frame() {
           {t.goToHint} <kbd>:</kbd>
         </button>
         <span class="grow" />
+        <ClusterSwitch />
         <HealthBadge />
         <Account />
         <Switches />
@@ -93,8 +95,13 @@ function Menu({ current, isOpen }: { readonly current: PageRow | undefined; read
           <p>{groups[group]}</p>
           {pages
             .filter((page) => page.group === group)
-            .map(({ id }) => (
-              <a key={id} href={link(id)} aria-current={id === current?.id ? 'page' : undefined}>
+            .map(({ id, needs }) => (
+              <a
+                key={id}
+                class={needsServer({ id, needs }) ? 'muted' : undefined}
+                href={link(id)}
+                aria-current={id === current?.id ? 'page' : undefined}
+              >
                 <Icon name={id} />
                 {titles[id]}
               </a>
@@ -109,6 +116,7 @@ function Menu({ current, isOpen }: { readonly current: PageRow | undefined; read
 function Content({ page }: { readonly page: PageRow }) {
   const { value: Shown, error } = useLoad(page.load, []);
   const [thrown, retry] = useErrorBoundary((cause) => console.error(cause)) as [unknown, () => void];
+  if (needsServer(page)) return <ServerOnlyPage id={page.id} />;
   if (error === undefined && thrown === undefined) {
     if (!Shown) return <Loading />;
     return page.open ? (

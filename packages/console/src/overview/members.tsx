@@ -1,8 +1,10 @@
 // The members of the ensemble as they are now, for the pages Overview and Cluster.
 
 import type { Ensemble, Member } from '@corral/api';
+import { remote } from '../api/client.ts';
 import { formatCount } from '../format.ts';
 import { roles, t } from '../strings/overview.ts';
+import { t as remoteText } from '../strings/remote.ts';
 import type { Tone } from '../ui/layout.tsx';
 import { Ring } from './ring.tsx';
 
@@ -19,8 +21,10 @@ export function toneOf({ role, state }: Member): Tone {
 }
 
 /** The state of the quorum in one sentence. */
-export function quorumText({ quorum }: Ensemble): string {
-  if (quorum === null) return t.alone;
+export function quorumText({ quorum, members }: Ensemble): string {
+  if (quorum === null) return remote() && members.at(0)?.role !== 'standalone' ? remoteText.unknownVoters : t.alone;
+  const unasked = members.filter(({ state, type }) => state === 'not asked' && type === 'participant').length;
+  if (remote() && unasked > 0) return remoteText.unasked(unasked);
   return `${t.votersUp(quorum.up, quorum.voters, quorum.size)} ${t.survives(quorum.survives)}`;
 }
 

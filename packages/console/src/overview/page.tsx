@@ -1,13 +1,14 @@
 // The Overview page: members, alerts and load.
 
 import type { RouteOutput, Samples } from '@corral/api';
-import { api } from '../api/client.ts';
+import { api, remote } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { formatBytes, formatCount, formatDuration } from '../format.ts';
 import { link } from '../router.ts';
 import { titles } from '../strings/frame.ts';
 import { t as health } from '../strings/health.ts';
 import { checks, levels, t } from '../strings/overview.ts';
+import { t as remoteText } from '../strings/remote.ts';
 import { Chart } from '../ui/chart.tsx';
 import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
 import { useLoad } from '../ui/load.ts';
@@ -29,27 +30,32 @@ export function OverviewPage() {
     <Page title={titles.overview}>
       <Loaded of={overview}>{(value) => <State {...value} />}</Loaded>
       <div class="heading">
-        <h2 class="grow">{t.load}</h2>
-        <RangeSwitch />
+        <h2 class="grow">{remote() ? remoteText.load : t.load}</h2>
+        {!remote() && <RangeSwitch />}
       </div>
       <Loaded of={samples}>{(value) => <Charts samples={value} />}</Loaded>
     </Page>
   );
 }
 
-function State({ ensemble, alerts, ...state }: Overview) {
+function State({ ensemble, alerts, unknown = [], ...state }: Overview) {
+  const ifKnown = (name: (typeof unknown)[number], text: string) => (unknown.includes(name) ? '–' : text);
   return (
     <>
       <Facts
         large
         rows={[
-          [t.nodes, formatCount(state.nodes)],
-          [t.data, formatBytes(state.dataBytes)],
-          [ensemble.quorum ? t.allSessions : t.sessions, formatCount(state.sessions)],
-          [ensemble.quorum ? t.ownWatches : t.watches, formatCount(state.watches - state.apiWatches)],
-          [t.uptime, formatDuration(state.uptimeMs)],
+          [t.nodes, ifKnown('nodes', formatCount(state.nodes))],
+          [t.data, ifKnown('dataBytes', formatBytes(state.dataBytes))],
+          [ensemble.quorum ? t.allSessions : t.sessions, ifKnown('sessions', formatCount(state.sessions))],
+          [
+            ensemble.quorum && !remote() ? t.ownWatches : t.watches,
+            ifKnown('watches', formatCount(state.watches - state.apiWatches)),
+          ],
+          !remote() && [t.uptime, formatDuration(state.uptimeMs)],
         ]}
       />
+      {unknown.length > 0 && !unknown.includes('nodes') && <p class="muted">{remoteText.needsMntr}</p>}
       <div class="grid">
         <Card title={t.ensemble} hint={quorumText(ensemble)} actions={<a href={link('cluster')}>{titles.cluster}</a>}>
           <MemberRing ensemble={ensemble} />
@@ -107,8 +113,12 @@ function Charts({ samples }: { readonly samples: Samples }) {
   return (
     <div class="grid charts">
       <Chart title={t.ops} times={samples.time} series={[{ values: samples.opsPerSecond }]} />
-      <Chart title={t.latency} times={samples.time} series={percentiles} format={formatDuration} />
-      <Chart title={t.outstanding} times={samples.time} series={[{ values: samples.outstanding }]} />
+      {!remote() && <Chart title={t.latency} times={samples.time} series={percentiles} format={formatDuration} />}
+      <Chart
+        title={remote() ? remoteText.outstanding : t.outstanding}
+        times={samples.time}
+        series={[{ values: samples.outstanding }]}
+      />
       <Chart title={t.connections} times={samples.time} series={[{ values: samples.connections }]} />
     </div>
   );

@@ -1,9 +1,11 @@
 // The recent elections and member changes, for the pages Overview and Cluster.
 
+import { remote } from '../api/client.ts';
 import { health } from '../api/health.ts';
 import type { Health } from '../api/health.ts';
 import { formatClock } from '../format.ts';
 import { events, t } from '../strings/health.ts';
+import { t as remoteText } from '../strings/remote.ts';
 import { Ago } from '../ui/ago.tsx';
 import type { Tone } from '../ui/layout.tsx';
 import './timeline.css';
@@ -17,6 +19,9 @@ const tones: Partial<Record<Kind, Tone>> = {
   leaderFound: 'accent',
 };
 
+const textOf = (kind: Kind, server: number): string =>
+  kind === 'started' && remote() ? remoteText.started : events[kind](server);
+
 /** Shows the newest `count` elections and member changes; by default all. */
 export function Timeline({ count }: { readonly count?: number }) {
   return (
@@ -25,7 +30,7 @@ export function Timeline({ count }: { readonly count?: number }) {
         <li class={tones[kind]}>
           <span class="muted">{formatClock(time)}</span>
           <span class="grow">
-            {previous === undefined || previous === server ? events[kind](server!) : t.newLeader(previous, server!)}{' '}
+            {previous === undefined || previous === server ? textOf(kind, server!) : t.newLeader(previous, server!)}{' '}
             {epoch !== undefined && <small class="muted one-line">epoch {epoch}</small>}
           </span>
           <small class="muted">

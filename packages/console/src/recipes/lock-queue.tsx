@@ -1,6 +1,6 @@
 // The holder and the waiters of a lock or election, on the page of its own node.
 
-import { api } from '../api/client.ts';
+import { api, statsPerPage } from '../api/client.ts';
 import { useLive, useRefresh } from '../api/events.ts';
 import { formatCount } from '../format.ts';
 import { joined } from '../paths.ts';
@@ -15,7 +15,7 @@ export function LockQueue({ path }: { readonly path: string }) {
     async (signal) => {
       const { children, next, total } = await api(
         'GET /tree',
-        { query: { path, order: 'natural', include: 'stat' } },
+        { query: { path, order: 'natural', include: 'stat', limit: statsPerPage(100) } },
         signal,
       );
       // A child that the user may not read has no `kind`. Assume it is ephemeral, so it stays in the lock's queue.

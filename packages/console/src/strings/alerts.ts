@@ -30,6 +30,8 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
 export const reasonsInChinese: Readonly<Record<string, string>> = {
   'connection refused': '端口上没有服务',
   'no answer within 1 s': '1 秒内没有响应',
+  'no answer within 3 s': '3 秒内没有响应',
+  'no address of --server is known to be this member': '--server 中没有已知属于这个成员的地址',
   'host not found': '无法解析主机名',
   'no route to host': '主机不可达',
   'it is not in sync with this leader': '它没有与本 Leader 保持同步',

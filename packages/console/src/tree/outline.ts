@@ -4,9 +4,10 @@
 import type { Child, RouteInput, RouteOutput } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
 import { signal } from '@preact/signals';
+import { statsPerPage } from '../api/client.ts';
 import { joined, lineage } from '../paths.ts';
 
-export const pageSize = 200;
+const pageSize = (): number => statsPerPage(200);
 
 /** Fetches a page of a node's children with `GET /tree`. */
 export type List = (
@@ -98,7 +99,7 @@ export class Outline {
   show(from: number, to: number): void {
     const rows = Array.from({ length: Math.min(to, this.count) - from }, (_, index) => this.row(from + index));
     for (const [path, branch] of this.branches) {
-      const pages = rows.filter(({ parent }) => parent === path).map(({ place }) => Math.floor(place / pageSize));
+      const pages = rows.filter(({ parent }) => parent === path).map(({ place }) => Math.floor(place / pageSize()));
       if (pages.length > 0) branch.wantedPages = [...new Set(pages)];
       if (branch.error === undefined && pages.some((page) => !branch.pages.has(page))) void this.#load(path, branch);
     }
@@ -131,7 +132,7 @@ export class Outline {
       place -= rows;
     }
     const { pages, total = 0 } = this.branches.get(parent)!;
-    const child = pages.get(Math.floor(place / pageSize))?.[place % pageSize];
+    const child = pages.get(Math.floor(place / pageSize()))?.[place % pageSize()];
     return { path: child && joined(parent, child.name), child, depth, parent, place, siblings: total };
   }
 
@@ -182,11 +183,11 @@ export class Outline {
       const children = [...(known.pages.get(page) ?? [])];
       // One page of children may take several requests: the server returns fewer children when names are long.
       for (let isWhole = known.pages.has(page); !isWhole;) {
-        const [offset, limit] = [page * pageSize + children.length, pageSize - children.length];
+        const [offset, limit] = [page * pageSize() + children.length, pageSize() - children.length];
         const part = await this.#list({ path, filter, offset, limit, include: 'stat' });
         children.push(...part.children);
         total = part.total;
-        isWhole = part.next === null || children.length === pageSize;
+        isWhole = part.next === null || children.length === pageSize();
       }
       pages.set(page, children);
     }
@@ -212,7 +213,7 @@ export class Outline {
 function placeIn(pages: ReadonlyMap<number, readonly Child[]>, name: string, total: number): number | undefined {
   for (const [page, children] of pages) {
     const at = children.findIndex((child) => child.name === name);
-    if (at >= 0) return page * pageSize + at;
+    if (at >= 0) return page * pageSize() + at;
   }
   return pages.get(0)?.length === total ? -1 : undefined;
 }

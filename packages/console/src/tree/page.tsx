@@ -3,7 +3,7 @@
 import type { Node } from '@corral/api';
 import { pathProblem } from '@corral/protocol';
 import { useState } from 'preact/hooks';
-import { api, can, nullOn } from '../api/client.ts';
+import { api, can, nullOn, remote } from '../api/client.ts';
 import { useLive } from '../api/events.ts';
 import { isKept } from '../paths.ts';
 import { LockQueue } from '../recipes/lock-queue.tsx';
@@ -71,7 +71,8 @@ function NodePanel({ path }: { readonly path: string }) {
     reloadAll();
   };
   const { data, history, children, acl, watchers, quota } = t;
-  const views = { data, children, acl, ...(can('inspect') && { history, watchers }), quota } as Record<string, string>;
+  const inspected = can('inspect') ? { history, watchers } : remote() && { history };
+  const views = { data, children, acl, ...inspected, quota } as Record<string, string>;
   const view = chosen('view', views);
   const found = node.value;
 
@@ -88,7 +89,7 @@ function NodePanel({ path }: { readonly path: string }) {
       <Tabs label={t.views} param="view" options={views} />
       {found === null && view !== 'history' && (
         <Empty>
-          {t.missing} {can('inspect') && <a href={link('tree', { path, view: 'history' })}>{t.wasDeleted}</a>}
+          {t.missing} {inspected && <a href={link('tree', { path, view: 'history' })}>{t.wasDeleted}</a>}
         </Empty>
       )}
       {view === 'history' && <HistoryView path={path} />}

@@ -43,11 +43,17 @@ const answerBytesMax = 1 << 20;
 
 /** Sends `srvr` to the client port. Never rejects. */
 export async function askServer(endpoint: Port, timeoutMs: number): Promise<ServerFacts> {
+  return (await askSrvr(endpoint, timeoutMs)).facts;
+}
+
+/** Like `askServer`, with the text of the response. */
+export async function askSrvr(endpoint: Port, timeoutMs: number): Promise<{ facts: ServerFacts; text: string }> {
   try {
-    return readSrvr(await fourLetterWord('srvr', endpoint, timeoutMs));
+    const text = await fourLetterWord('srvr', endpoint, timeoutMs);
+    return { facts: readSrvr(text), text };
   } catch (error) {
     const kind = error instanceof NoAnswer ? 'not serving' : 'unreachable';
-    return { kind, reason: reasonOf(error, timeoutMs) };
+    return { facts: { kind, reason: reasonOf(error, timeoutMs) }, text: '' };
   }
 }
 

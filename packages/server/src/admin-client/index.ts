@@ -1,6 +1,6 @@
 // The client for a server's four-letter words and AdminServer. It imports nothing else of the server.
 
-export { askMember, askServer, fourLetterWord, readSrvr, reasonOf, shortVersion } from './four-letter.ts';
+export { askMember, askServer, askSrvr, fourLetterWord, readSrvr, reasonOf, shortVersion } from './four-letter.ts';
 export type { Ask, Latency, Port, ServerFacts } from './four-letter.ts';
 export { askByWord, askCommand, fetchWith, hexOf, objectsIn, readAnswer, sendCommand, textOf } from './http.ts';
 export type { AdminPort, AdminResult, Answer, Fetch } from './http.ts';

@@ -58,12 +58,12 @@ export type CheckName = keyof typeof ofServers | 'crowds' | 'access';
 /** Each check that could be made, with its findings. */
 export function findingsByCheck({ tree, ...facts }: LiveFacts): [CheckName, Finding[]][] {
   if (tree === null) return [['members', members(facts)]];
-  return [
-    ...Object.entries(ofServers).map(([name, check]): [CheckName, Finding[]] => [name as CheckName, check(facts)]),
-    ['crowds', crowds(tree)],
-    ['access', access(tree, facts)],
-  ];
+  return [...serverFindings(facts), ['crowds', crowds(tree)], ['access', access(tree, facts)]];
 }
+
+/** The checks that need no tree walk. */
+export const serverFindings = (facts: ServerFacts): [CheckName, Finding[]][] =>
+  Object.entries(ofServers).map(([name, check]) => [name as CheckName, check(facts)]);
 
 type ServerFacts = Omit<LiveFacts, 'tree'>;
 

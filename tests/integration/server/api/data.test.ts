@@ -1,14 +1,14 @@
 // Single nodes over HTTP, and requests that are malformed or too large.
 
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Pace } from '../../../../packages/server/src/util/scans.ts';
 import { openAcl } from '../wire.ts';
+import { bothBackends } from './backends.ts';
 import { apiServer, problemIn } from './http.ts';
 import { superDigest } from './operations.ts';
 
-const server = await apiServer({ extendedTypesEnabled: true, 'console.mask': '/secrets/**, *.key' });
-const { http } = server;
-afterAll(() => server[Symbol.asyncDispose]());
+const both = await bothBackends({ extendedTypesEnabled: true, 'console.mask': '/secrets/**, *.key' });
+const [{ server, http }] = both;
 
 const at = (path: string): { query: { path: string } } => ({ query: { path } });
 
@@ -25,7 +25,7 @@ describe('a huge ACL', () => {
   });
 });
 
-describe('an ACL', () => {
+describe.each(both)('an ACL, $backend', ({ http, isLocal }) => {
   it.each([
     ['r', 'ann:x'],
     ['a', 'ann:HASH'],
@@ -36,7 +36,7 @@ describe('an ACL', () => {
     expect((await http.call('GET /acl', at(`/hash-${perms}`))).acl).toEqual([{ ...ann, id: shown }, acl[1]]);
   });
 
-  it('is hidden by access rules, without revealing whether the node exists', async () => {
+  it.runIf(isLocal)('is hidden by access rules, without revealing whether the node exists', async () => {
     await using own = await apiServer(superDigest);
     const owner = await own.wire();
     await owner.call('auth', { type: 0, scheme: 'digest', auth: Buffer.from('super:x') });
@@ -49,7 +49,7 @@ describe('an ACL', () => {
   });
 });
 
-describe('a node', () => {
+describe.each(both)('a node, $backend', ({ server, http, isLocal }) => {
   it('is created, read, changed and deleted, and its ETag starts with the version', async () => {
     const created = await http.send('POST /node', { ...at('/a'), body: { data: '你好' } });
     expect([created.status, created.headers.etag]).toEqual([201, expect.stringMatching(/^"0-0x[0-9a-f]+"$/)]);
@@ -93,7 +93,7 @@ describe('a node', () => {
     expect([(await http.call('GET /node', at('/long'))).data === data, current?.data === data]).toEqual([true, true]);
   });
 
-  it('reports its kind', async () => {
+  it.runIf(isLocal)('reports its kind', async () => {
     const wire = await server.wire();
     await wire.call('create', { path: '/e', data: null, acl: openAcl, flags: 1 });
     await http.call('POST /node', { ...at('/c'), body: { mode: 'container' } });
@@ -105,7 +105,7 @@ describe('a node', () => {
     ]);
   });
 
-  it('hides masked data in every answer', async () => {
+  it.runIf(isLocal)('hides masked data in every answer', async () => {
     for (const path of ['/secrets', '/secrets/db', '/tls.key'])
       await http.call('POST /node', { ...at(path), body: { data: 'hunter2' } });
     const answers = await Promise.all([
@@ -119,7 +119,7 @@ describe('a node', () => {
   });
 });
 
-describe('a multi', () => {
+describe.each(both)('a multi, $backend', ({ http }) => {
   it('does all of its operations or none, and names the one that failed', async () => {
     const ops = [
       { op: 'create', path: '/m' },
@@ -139,7 +139,7 @@ describe('a multi', () => {
   });
 });
 
-describe('bad input', () => {
+describe.each(both)('bad input, $backend', ({ http, isLocal }) => {
   const node = '/api/v1/node?path=/bad';
   it.each([
     ['GET', '/api/v1/node', undefined, 400, 'query.path'],
@@ -164,7 +164,7 @@ describe('bad input', () => {
     ['POST', node, undefined, 400, 'body'],
     ['POST', node, '{"data":', 400, 'not JSON'],
     ['POST', node, Uint8Array.of(34, 255, 34), 400, 'not UTF-8'],
-    ['POST', '/api/v1/config', '{"values":{"__proto__":"1"}}', 400, '__proto__'],
+    ['POST', isLocal ? '/api/v1/config' : node, '{"values":{"__proto__":"1"}}', 400, '__proto__'],
     ['POST', node, '{"data":1}', 400, 'body.data'],
     ['POST', node, '{"date":"x"}', 400, 'date'],
     ['POST', node, '{"data":"\\ud800"}', 400, 'surrogates'],

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { originOf } from '@corral/core';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Call } from '../../../../packages/server/src/http/api/context/call.ts';
 import { feeds } from '../../../../packages/server/src/http/api/events/feeds.ts';
 import { localTree } from '../../../../packages/server/src/http/api/operations/local-tree.ts';
@@ -11,14 +11,13 @@ import { EventStream } from '../../../../packages/server/src/http/api/events/str
 import { ChangeLog, changeLimits } from '../../../../packages/server/src/http/api/session/change-log.ts';
 import { Session } from '../../../../packages/server/src/http/api/session/session.ts';
 import { TestEnsemble } from '../serving-ensemble.ts';
+import { bothBackends } from './backends.ts';
 import { HttpClient, apiServer, apiSettings, createAll, problemIn } from './http.ts';
 import type { Events, ServerEvent } from './http.ts';
 import { eventually, until } from '../../../harness/wait.ts';
 
-const server = await apiServer();
-const { http } = server;
-const wire = await server.wire();
-afterAll(() => server[Symbol.asyncDispose]());
+const both = await bothBackends();
+const [{ server, http, wire }] = both;
 
 const is = (name: string) => (event: ServerEvent) => event.event === name;
 const changesIn = (events: readonly ServerEvent[]): string[] =>
@@ -35,8 +34,8 @@ async function ready(topics: string, client = http): Promise<Events> {
 }
 
 describe.concurrent('a stream', () => {
-  it('reports the changes of a node, with the zxid as the id', async () => {
-    using events = await ready('tree:/a%2Cb');
+  it.each(both)('reports the changes of a node, with the zxid as the id: $backend', async ({ http, wire }) => {
+    using events = await ready('tree:/a%2Cb', http);
     const { zxid } = await http.call('POST /node', { query: { path: '/a,b' }, body: {} });
     const event = (await events.next())!;
     expect(event).toMatchObject({ event: 'tree', data: { path: '/a,b', changes: [{ type: 'created', zxid }] } });

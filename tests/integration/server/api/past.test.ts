@@ -1,6 +1,7 @@
 import { connect } from '@corral/client';
 import { accessPath } from '@corral/core';
 import { describe, expect, it } from 'vitest';
+import { backends, serverWith } from './backends.ts';
 import { apiServer } from './http.ts';
 import { asSuper, closedAcl, createAll, multi, superDigest } from './operations.ts';
 
@@ -8,27 +9,30 @@ const writable = { 'console.mode': 'write' };
 const everything = { query: { path: '/', recursive: true } };
 
 describe('the history routes', () => {
-  it('find a recursive delete and its client, and restore it in several transactions', async () => {
-    await using server = await apiServer(writable);
-    await using zk = await connect(`127.0.0.1:${server.port}`, { name: 'cleaner' });
-    const paths = ['/a', '/a/b', ...Array.from({ length: 1200 }, (_, at) => `/a/b/${at}`)];
-    await createAll(await server.wire(), paths, 'kept');
-    await Promise.all(paths.toReversed().map((path) => zk.delete(path)));
-    const deleted = async () => (await server.http.call('GET /history/deleted', { query: { path: '/' } })).deletions;
-    const deletions = await deleted();
-    expect(deletions).toMatchObject([{ path: '/a', nodes: 1202, client: { name: 'cleaner' } }]);
-    const query = { path: '/a/b', at: deletions[0].previous };
-    const plan = await server.http.call('GET /history/restore', { query });
-    expect(plan).toMatchObject({ totals: { create: 1202 }, transactions: 2 });
-    await server.http.call('POST /history/restore', { body: { ...query, plan: plan.id } });
-    expect((await zk.children('/a/b')).children).toHaveLength(1200);
-    expect(await deleted()).toEqual([]);
-    const { revisions } = await server.http.call('GET /history', { query: { path: '/a/b/7', since: '1h' } });
-    expect(revisions[0]).toMatchObject({ op: 'create', cause: 'restore', before: null, after: { data: 'kept' } });
-  });
+  it.each(backends)(
+    'find a recursive delete and its client, and restore it in several transactions: %s',
+    async (backend) => {
+      await using server = await serverWith(backend, writable);
+      await using zk = await connect(`127.0.0.1:${server.port}`, { name: 'cleaner' });
+      const paths = ['/a', '/a/b', ...Array.from({ length: 1200 }, (_, at) => `/a/b/${at}`)];
+      await createAll(await server.wire(), paths, 'kept');
+      await Promise.all(paths.toReversed().map((path) => zk.delete(path)));
+      const deleted = async () => (await server.http.call('GET /history/deleted', { query: { path: '/' } })).deletions;
+      const deletions = await deleted();
+      expect(deletions).toMatchObject([{ path: '/a', nodes: 1202, client: { name: 'cleaner' } }]);
+      const query = { path: '/a/b', at: deletions[0].previous };
+      const plan = await server.http.call('GET /history/restore', { query });
+      expect(plan).toMatchObject({ totals: { create: 1202 }, transactions: 2 });
+      await server.http.call('POST /history/restore', { body: { ...query, plan: plan.id } });
+      expect((await zk.children('/a/b')).children).toHaveLength(1200);
+      expect(await deleted()).toEqual([]);
+      const { revisions } = await server.http.call('GET /history', { query: { path: '/a/b/7', since: '1h' } });
+      expect(revisions[0]).toMatchObject({ op: 'create', cause: 'restore', before: null, after: { data: 'kept' } });
+    },
+  );
 
-  it('restore one version with its ACL, but not with an outdated plan', async () => {
-    await using server = await apiServer(writable);
+  it.each(backends)('restore one version with its ACL, but not with an outdated plan: %s', async (backend) => {
+    await using server = await serverWith(backend, writable);
     await using zk = await connect(`127.0.0.1:${server.port}`);
     const { http } = server;
     const { czxid } = (await zk.create('/a', 'one')).stat;
@@ -45,7 +49,12 @@ describe('the history routes', () => {
       stat: { numChildren: 1 },
     });
     await zk.setAcl('/a', 'readOnly');
-    expect((await http.problem('GET /history/restore', { query })).code).toBe('NoAuth');
+    // A client learns of a missing permission only when it writes.
+    const refused =
+      backend === 'local'
+        ? http.problem('GET /history/restore', { query })
+        : http.problem('POST /history/restore', await planned());
+    expect((await refused).code).toBe('NoAuth');
   });
 
   it('hide what the ACLs of that time, the present ACLs or console.mask hide', async () => {

@@ -2,6 +2,7 @@
 
 import type { RouteInput } from '@corral/api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { backends, serverWith } from './backends.ts';
 import { apiServer, createAll } from './http.ts';
 import type { ApiServer, HttpClient } from './http.ts';
 
@@ -20,10 +21,10 @@ const apply = async (change: Change) =>
 const exported = async (path: string) =>
   (await http.call('POST /subtree/export', { body: { path } })).nodes.map((node) => ({ ...node, ctime: undefined }));
 
-describe('subtrees', () => {
+describe.each(backends)('subtrees, %s', (backend) => {
   let server: ApiServer;
   beforeAll(async () => {
-    server = await apiServer();
+    server = await serverWith(backend);
     ({ http } = server);
   });
   afterAll(() => server[Symbol.asyncDispose]());

@@ -1,7 +1,7 @@
 // Lists, searches and sums: complete, in order, and in short slices, also while the tree changes.
 
 import type { RouteInput, RouteOutput } from '@corral/api';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Pace, Scans, scanLimits } from '../../../../packages/server/src/util/scans.ts';
 import type { Steps } from '../../../../packages/server/src/util/scans.ts';
 import { Listing } from '../../../../packages/server/src/http/api/tree/listings.ts';
@@ -9,26 +9,30 @@ import { TreeReader } from '../../../../packages/server/src/http/api/tree/reader
 import { searchOf } from '../../../../packages/server/src/http/api/tree/search.ts';
 import { space } from '../../../../packages/server/src/http/api/tree/space.ts';
 import type { Caller } from '../../../../packages/server/src/http/api/web/callers.ts';
-import { apiServer, createAll } from './http.ts';
+import { bothBackends } from './backends.ts';
+import { createAll } from './http.ts';
+import type { HttpClient } from './http.ts';
 
-const server = await apiServer();
-const { http } = server;
-const wire = await server.wire();
+const both = await bothBackends();
+const [{ server, wire }] = both;
 const { host } = server.server;
 const { tree } = host.engine.inspect();
-afterAll(() => server[Symbol.asyncDispose]());
 
 /** Distinct names in no order. */
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${(i * 7919) % 100_003}`);
 const below = (path: string, list: readonly string[]): string[] => list.map((name) => `${path}/${name}`);
-const remove = (path: string): Promise<unknown> => wire.call('delete', { path, version: -1 });
+const remove = (path: string, client = wire): Promise<unknown> => client.call('delete', { path, version: -1 });
 const namesIn = ({ children }: RouteOutput<'GET /tree'>): string[] => children.map(({ name }) => name);
 
 const wide = names(60_000);
 const sorted = wide.toSorted();
-await createAll(wire, ['/wide', ...below('/wide', wide)]);
+for (const one of both) await createAll(one.wire, ['/wide', ...below('/wide', wide)]);
 
-async function listAll(query: RouteInput<'GET /tree'>['query'], between?: () => Promise<unknown>): Promise<string[]> {
+async function listAll(
+  http: HttpClient,
+  query: RouteInput<'GET /tree'>['query'],
+  between?: () => Promise<unknown>,
+): Promise<string[]> {
   const all: string[] = [];
   let cursor: string | undefined;
   do {
@@ -40,15 +44,18 @@ async function listAll(query: RouteInput<'GET /tree'>['query'], between?: () => 
   return all;
 }
 
-async function searchAll(query: RouteInput<'GET /search'>['query']): Promise<RouteOutput<'GET /search'>[]> {
+async function searchAll(
+  http: HttpClient,
+  query: RouteInput<'GET /search'>['query'],
+): Promise<RouteOutput<'GET /search'>[]> {
   const pages = [await http.call('GET /search', { query: { ...query } })];
   for (let { next } = pages[0]; next !== null; { next } = pages.at(-1)!)
     pages.push(await http.call('GET /search', { query: { ...query, cursor: next } }));
   return pages;
 }
 
-const found = async (query: RouteInput<'GET /search'>['query']): Promise<string[]> =>
-  (await searchAll(query)).flatMap(({ matches }) => matches.map(({ path }) => path)).sort();
+const found = async (http: HttpClient, query: RouteInput<'GET /search'>['query']): Promise<string[]> =>
+  (await searchAll(http, query)).flatMap(({ matches }) => matches.map(({ path }) => path)).sort();
 
 /** Ends a slice after a fixed number of units, regardless of time. */
 class CountingPace extends Pace {
@@ -79,13 +86,15 @@ async function runWith<T>(steps: Steps<T>, between: () => unknown): Promise<T> {
 const reader = (): TreeReader =>
   new TreeReader({ host, caller: { identities: [] } as unknown as Caller, isMasked: () => false });
 
-describe('the children of a node', () => {
+describe.each(both)('the children of a node, $backend', ({ http, wire, isLocal }) => {
   it('are reached at any position, with their total and a filter', async () => {
     const page = await http.call('GET /tree', { query: { path: '/wide', offset: 54_321, limit: 3 } });
     expect([page.total, page.offset, namesIn(page)]).toEqual([60_000, 54_321, sorted.slice(54_321, 54_324)]);
     const next = await http.call('GET /tree', { query: { path: '/wide', cursor: page.next!, limit: 1 } });
     expect([next.offset, namesIn(next)]).toEqual([54_324, [sorted[54_324]]]);
-    expect(await listAll({ path: '/wide', filter: '777' })).toEqual(sorted.filter((name) => name.includes('777')));
+    expect(await listAll(http, { path: '/wide', filter: '777' })).toEqual(
+      sorted.filter((name) => name.includes('777')),
+    );
     expect(await http.call('GET /tree', { query: { path: '/wide', offset: 1e9 } })).toMatchObject({
       children: [],
       next: null,
@@ -101,19 +110,19 @@ describe('the children of a node', () => {
     const all = names(1500);
     const going = all.slice(0, 40);
     await createAll(wire, ['/busy', ...below('/busy', all)]);
-    const listed = await listAll({ path: '/busy', limit: 50 }, async () => {
+    const listed = await listAll(http, { path: '/busy', limit: 50 }, async () => {
       const name = going.pop()!;
-      await remove(`/busy/${name}`);
+      await remove(`/busy/${name}`, wire);
       await wire.create(`/busy/${name}-new`, '');
     });
     const staying = new Set(all.slice(40));
     expect(listed.filter((name) => staying.has(name))).toEqual([...staying].sort());
     expect(listed).toEqual([...new Set(listed)].sort());
     const now = (await wire.call('getChildren', { path: '/busy', watch: false })).response!.children!;
-    expect(await listAll({ path: '/busy', limit: 1000 })).toEqual(now.toSorted());
+    expect(await listAll(http, { path: '/busy', limit: 1000 })).toEqual(now.toSorted());
   });
 
-  it('stay sorted when their indexes are given to other nodes in the middle of the sort', async () => {
+  it.runIf(isLocal)('stay sorted when their indexes are given to other nodes in the middle of the sort', async () => {
     const staying = names(600);
     await createAll(wire, ['/sorting', ...below('/sorting', staying)]);
     const listing = new Listing(tree, tree.find('/sorting'), { order: 'name' });
@@ -129,7 +138,7 @@ describe('the children of a node', () => {
 
   it('come in the order of their creation if asked, with the start of their data', async () => {
     for (const path of ['/line', '/line/z', '/line/a', '/line/m']) await wire.create(path, '界'.repeat(400));
-    expect(await listAll({ path: '/line', order: 'created', limit: 1 })).toEqual(['z', 'a', 'm']);
+    expect(await listAll(http, { path: '/line', order: 'created', limit: 1 })).toEqual(['z', 'a', 'm']);
     const [{ content, stat }] = (await http.call('GET /tree', { query: { path: '/line', include: 'data' } })).children;
     expect([stat?.dataLength, content]).toMatchObject([1200, { data: '界'.repeat(341), truncated: true }]);
   });
@@ -138,7 +147,7 @@ describe('the children of a node', () => {
     const names = ['2', '10', 'z-0000000001', 'a-0000000002'];
     for (const path of ['/natural', ...names.toSorted().map((name) => `/natural/${name}`)]) await wire.create(path, '');
     const query = { path: '/natural', order: 'natural', limit: 1 } as const;
-    expect(await listAll(query)).toEqual(names);
+    expect(await listAll(http, query)).toEqual(names);
     expect((await http.call('GET /tree', { query: { ...query, from: names[3] } })).offset).toBe(3);
   });
 
@@ -146,18 +155,29 @@ describe('the children of a node', () => {
     const huge = ['a', 'b', 'c', 'd', 'e'].map((end) => 'x'.repeat(200_000) + end);
     for (const path of ['/huge', ...below('/huge', huge)]) await wire.create(path, '');
     expect((await http.call('GET /tree', { query: { path: '/huge' } })).children).toHaveLength(2);
-    expect((await listAll({ path: '/huge' })).map((name) => name.at(-1)).join('')).toBe('abcde');
-    expect(await searchAll({ path: '/huge', glob: '*a' })).toMatchObject([{ matches: [], tooLong: 5 }]);
+    expect((await listAll(http, { path: '/huge' })).map((name) => name.at(-1)).join('')).toBe('abcde');
+    expect(await searchAll(http, { path: '/huge', glob: '*a' })).toMatchObject([{ matches: [], tooLong: 5 }]);
   });
 });
 
-describe('a search', () => {
+describe.each(both)('a search, $backend', ({ http, wire, isLocal }) => {
   it('reports its progress, and finds every match once', async () => {
-    const pages = await searchAll({ regex: '^/wide/n\\d{2}$' });
-    expect(pages.map(({ scanned, total }) => scanned === total)).toEqual([false, true]);
-    const expected = below('/wide', sorted).filter((path) => /n\d\d$/.test(path));
+    // A remote search costs a request per node, so it gets a smaller tree.
+    const top = isLocal ? '/wide' : '/narrow';
+    if (!isLocal)
+      await createAll(wire, [
+        top,
+        ...below(
+          top,
+          wide.filter((name) => name.length <= 4),
+        ),
+      ]);
+    const pages = await searchAll(http, { regex: `^${top}/n\\d{2}$`, ...(!isLocal && { path: top, limit: 20 }) });
+    expect(pages.length).toBeGreaterThan(1);
+    expect(pages.findIndex(({ scanned, total }) => scanned === total)).toBe(pages.length - 1);
+    const expected = below(top, sorted).filter((path) => /n\d\d$/.test(path));
     expect(pages.flatMap(({ matches }) => matches.map(({ path }) => path)).sort()).toEqual(expected);
-    expect(await found({ path: '/wide', glob: 'n??', limit: 7 })).toEqual(expected);
+    expect(await found(http, { path: top, glob: 'n??', limit: 7 })).toEqual(expected);
   });
 
   it('combines conditions on path, data and Stat', async () => {
@@ -165,61 +185,67 @@ describe('a search', () => {
     await wire.set('/s/d/b.json', `${'-'.repeat(100)}needle`);
     await wire.create('/s/e', 'needle', 1);
     const path = '/s';
-    expect(await found({ path, glob: '/s/*.json' })).toEqual(['/s/a.json']);
-    expect(await found({ path, glob: '/s/**/*.json' })).toEqual(['/s/a.json', '/s/d/b.json']);
-    expect(await found({ path, contains: 'needle' })).toEqual(['/s/d/b.json', '/s/e']);
-    expect(await found({ path, owner: `0x${wire.sessionId.toString(16)}` })).toEqual(['/s/e']);
-    expect(await found({ path, kind: 'persistent', minBytes: 6 })).toEqual(['/s/d/b.json']);
-    expect(await found({ path, modifiedAfter: Date.now() })).toEqual([]);
-    expect(await found({ path, modifiedBefore: Date.now() + 1 })).toHaveLength(5);
-    const [{ matches }] = await searchAll({ path: '/s/d', contains: 'needle' });
+    expect(await found(http, { path, glob: '/s/*.json' })).toEqual(['/s/a.json']);
+    expect(await found(http, { path, glob: '/s/**/*.json' })).toEqual(['/s/a.json', '/s/d/b.json']);
+    expect(await found(http, { path, contains: 'needle' })).toEqual(['/s/d/b.json', '/s/e']);
+    expect(await found(http, { path, owner: `0x${wire.sessionId.toString(16)}` })).toEqual(['/s/e']);
+    expect(await found(http, { path, kind: 'persistent', minBytes: 6 })).toEqual(['/s/d/b.json']);
+    expect(await found(http, { path, modifiedAfter: Date.now() })).toEqual([]);
+    expect(await found(http, { path, modifiedBefore: Date.now() + 1 })).toHaveLength(5);
+    const [{ matches }] = await searchAll(http, { path: '/s/d', contains: 'needle' });
     expect(matches[0].excerpt).toBe(`${'-'.repeat(40)}needle`);
   });
 
   it('terminates for an expression with catastrophic backtracking', async () => {
     await createAll(wire, ['/evil', `/evil/${'a'.repeat(600)}!`]);
-    expect(await found({ path: '/evil', regex: '(a+)+$' })).toEqual([]);
-    expect(await found({ path: '/evil', glob: `${'*a'.repeat(30)}b` })).toEqual([]);
+    expect(await found(http, { path: '/evil', regex: '(a+)+$' })).toEqual([]);
+    expect(await found(http, { path: '/evil', glob: `${'*a'.repeat(30)}b` })).toEqual([]);
   });
 
   it('counts a path as too long if a large pattern could take long on it', async () => {
     const [fits, over] = [`/long/${'a'.repeat(350)}`, `/long/${'a'.repeat(450)}`];
     await createAll(wire, ['/long', fits, over]);
-    const [page] = await searchAll({ path: '/long', regex: 'a[ab]{200}$' });
+    const [page] = await searchAll(http, { path: '/long', regex: 'a[ab]{200}$' });
     expect(page).toMatchObject({ matches: [{ path: fits }], tooLong: 1 });
-    expect(await found({ path: '/long', regex: 'a[ab]{70}$' })).toEqual([fits, over]);
+    expect(await found(http, { path: '/long', regex: 'a[ab]{70}$' })).toEqual([fits, over]);
   });
 });
 
-describe('the space of a subtree', () => {
+describe.each(both)('the space of a subtree, $backend', ({ http, wire, isLocal }) => {
   it('is the sum of its parts, listed or not', async () => {
     await createAll(wire, ['/p', '/p/a', '/p/b', '/p/b/1', '/p/b/1/2', '/p/c'], 'xx');
     await wire.set('/p/c', 'x'.repeat(100));
     await wire.call('getData', { path: '/p/b/1', watch: true });
     expect(await http.call('GET /space', { query: { path: '/p', limit: 2 } })).toMatchObject({
-      total: { nodes: 6, bytes: 138, watches: 1 },
+      total: { nodes: 6, bytes: 138, watches: Number(isLocal) },
       children: [
         { name: 'c', nodes: 1, bytes: 104, watches: 0 },
-        { name: 'b', nodes: 3, bytes: 24, watches: 1 },
+        { name: 'b', nodes: 3, bytes: 24, watches: Number(isLocal) },
       ],
       others: { children: 1, nodes: 1, bytes: 6, watches: 0 },
     });
+  });
+
+  it.runIf(isLocal)('counts every node of the tree', async () => {
     const { total, children } = await http.call('GET /space', { query: { by: 'nodes' } });
     expect([total.nodes, children[0]]).toMatchObject([tree.count, { name: 'wide', nodes: 60_001 }]);
   });
 
-  it('does not show a closed subtree that takes the indexes of an open one during the scan', async () => {
-    await createAll(wire, ['/v', '/v/open', '/v/open/1', '/v/open/2']);
-    const seen: string[] = [];
-    const steps = reader().walk(tree.find('/v'), 0, new CountingPace(1), (node) => seen.push(tree.path(node)));
-    while (!seen.includes('/v/open/1')) steps.next();
-    for (const path of ['/v/open/2', '/v/open/1', '/v/open']) await remove(path);
-    const acl = [{ perms: 4, id: { scheme: 'world', id: 'anyone' } }];
-    await wire.call('create', { path: '/v/closed', data: null, acl, flags: 0 });
-    await createAll(wire, ['/v/closed/secret1', '/v/closed/secret2']);
-    while (steps.next().done !== true);
-    expect(seen).toEqual(['/v', '/v/open', '/v/open/1']);
-  });
+  it.runIf(isLocal)(
+    'does not show a closed subtree that takes the indexes of an open one during the scan',
+    async () => {
+      await createAll(wire, ['/v', '/v/open', '/v/open/1', '/v/open/2']);
+      const seen: string[] = [];
+      const steps = reader().walk(tree.find('/v'), 0, new CountingPace(1), (node) => seen.push(tree.path(node)));
+      while (!seen.includes('/v/open/1')) steps.next();
+      for (const path of ['/v/open/2', '/v/open/1', '/v/open']) await remove(path);
+      const acl = [{ perms: 4, id: { scheme: 'world', id: 'anyone' } }];
+      await wire.call('create', { path: '/v/closed', data: null, acl, flags: 0 });
+      await createAll(wire, ['/v/closed/secret1', '/v/closed/secret2']);
+      while (steps.next().done !== true);
+      expect(seen).toEqual(['/v', '/v/open', '/v/open/1']);
+    },
+  );
 });
 
 describe('a scan', () => {

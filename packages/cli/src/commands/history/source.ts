@@ -39,7 +39,7 @@ export interface History {
 const memoryMax = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
 
 export async function withHistory<T>(invocation: Invocation, work: (history: History) => Promise<T>): Promise<T> {
-  const { archive, labels } = await open(invocation);
+  const { archive, labels } = await openHistory(invocation);
   const shown = progress(invocation.context, 'MiB of snapshots and logs replayed');
   let mib = 0;
   const onRead = (bytes: number): void => {
@@ -56,7 +56,7 @@ export async function withHistory<T>(invocation: Invocation, work: (history: His
   }
 }
 
-async function open({ flags, globals, context }: Invocation): Promise<Omit<History, 'hideProgress'>> {
+export async function openHistory({ flags, globals, context }: Invocation): Promise<Omit<History, 'hideProgress'>> {
   const { admin, dataDir, dataLogDir, backup, history } = flags;
   if (dataLogDir !== undefined && dataDir === undefined) throw new UsageError('--data-log-dir needs --data-dir');
   if (history !== undefined && backup === undefined) throw new UsageError('--history needs --backup');

@@ -3,12 +3,13 @@
 
 import type { Revision, RouteOutput } from '@corral/api';
 import { useState } from 'preact/hooks';
-import { api, can } from '../../api/client.ts';
+import { api, can, remote } from '../../api/client.ts';
 import { SessionLink } from '../../clients/link.tsx';
 import { formatTime } from '../../format.ts';
 import { link, route, setParams } from '../../router.ts';
 import { common } from '../../strings/common.ts';
 import { causes, t } from '../../strings/history.ts';
+import { t as remoteText } from '../../strings/remote.ts';
 import { Ago } from '../../ui/ago.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
 import { reloadAll, useLoad, usePaged } from '../../ui/load.ts';
@@ -27,7 +28,10 @@ interface Restoring {
   readonly onRestore: (target: Target) => void;
 }
 
-export function HistoryView({ path }: { readonly path: string }) {
+export const HistoryView = ({ path }: { readonly path: string }) =>
+  remote()?.hasHistory === false ? <Notice>{remoteText.needsFiles}</Notice> : <History path={path} />;
+
+function History({ path }: { readonly path: string }) {
   const recursive = route.value.params.recursive === 'true';
   const [target, setTarget] = useState<Target>();
   const pages = usePaged(
@@ -44,7 +48,7 @@ export function HistoryView({ path }: { readonly path: string }) {
   return (
     <>
       <GapNotices gaps={[...(deleted.value?.items ?? []), ...(pages.value?.items ?? [])].flatMap(({ gaps }) => gaps)} />
-      {!can('write') && <p class="muted">{t.readOnly}</p>}
+      {!can('write') && <p class="muted">{remote() ? remoteText.readOnly : t.readOnly}</p>}
       <Deletions of={deleted} onRestore={setTarget} />
       <div class="row">
         <h2 class="grow">{t.changes}</h2>
@@ -75,7 +79,7 @@ export function HistoryView({ path }: { readonly path: string }) {
         }
       </Loaded>
       {pages.more && <Extent count={revisions.length} more={pages.more} />}
-      <Reach />
+      {!remote() && <Reach />}
       {target && <RestoreDialog target={target} onClose={() => setTarget(undefined)} />}
     </>
   );

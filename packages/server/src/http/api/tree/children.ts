@@ -51,24 +51,37 @@ function childOf(reader: TreeReader, node: number, include: Query['include']): C
   const name = baseName(path);
   if (include === 'name' || !reader.mayRead(node)) return { name };
   const child = { name, stat: reader.stat(node), kind: tree.kind(node) };
-  if (include === 'stat') return child;
-  const data = tree.data(node);
+  return include === 'stat' ? child : { ...child, content: previewOf(tree.data(node), reader.isMasked(path)) };
+}
+
+export function previewOf(data: Uint8Array | null, isMasked: boolean): Child['content'] {
   let end = Math.min(previewBytes, data?.length ?? 0);
   // Truncate at a UTF-8 character boundary.
   while (end > previewBytes - 3 && (data![end] & 0xc0) === 0x80) end--;
-  const content = contentJson(data?.subarray(0, end) ?? null, reader.isMasked(path));
-  return { ...child, content: { ...content, truncated: !content.masked && end < (data?.length ?? 0) } };
+  const content = contentJson(data?.subarray(0, end) ?? null, isMasked);
+  return { ...content, truncated: !content.masked && end < (data?.length ?? 0) };
 }
 
 const follows = (name: string, other: string, order: Query['order']): boolean =>
   order === 'natural' ? compareNaturally(name, other) > 0 : name > other;
 
-/** The position of the first child of the page. */
-function startOf({ cursor, offset, from, order }: Query, listing: Listing): number {
+export function checkStart({ cursor, offset, from, order }: Query): void {
   if ([cursor, offset, from].filter((one) => one !== undefined).length > 1)
     throw new ProblemError('BadRequest', 'query.offset: give at most one of `cursor`, `offset` and `from`');
   if (from !== undefined && order === 'created')
     throw new ProblemError('BadRequest', 'query.from: allowed only with order=name or order=natural');
+}
+
+export function partsOfListCursor(cursor: string, order: Query['order']): [index: number, age: number, name: string] {
+  const [itsOrder, ...parts] = partsOfCursor<[string, number, number, string]>(cursor, ['', 0, 0, '']);
+  if (itsOrder === order) return parts;
+  throw new ProblemError('BadRequest', 'query.cursor: the cursor was issued for another sort order');
+}
+
+/** The position of the first child of the page. */
+function startOf(query: Query, listing: Listing): number {
+  const { cursor, offset, from, order } = query;
+  checkStart(query);
   if (from !== undefined)
     return firstPosition(listing, (node) => !follows(from, baseName(listing.tree.path(node)), order));
   return cursor === undefined ? Math.min(offset ?? 0, listing.nodes.length) : positionAfter(cursor, listing, order);
@@ -77,9 +90,7 @@ function startOf({ cursor, offset, from, order }: Query, listing: Listing): numb
 /** Where the next page starts. The cursor names a child, so it stays valid when children come and go. */
 function positionAfter(cursor: string, listing: Listing, order: Query['order']): number {
   const { tree } = listing;
-  const [itsOrder, last, czxid, start] = partsOfCursor<[string, number, number, string]>(cursor, ['', 0, 0, '']);
-  if (itsOrder !== order)
-    throw new ProblemError('BadRequest', 'query.cursor: the cursor was issued for another sort order');
+  const [last, czxid, start] = partsOfListCursor(cursor, order);
   const nameOf = (node: number): string => baseName(tree.path(node));
   const isCut = start.length === cursorNameMax && listing.has(last) && nameOf(last).startsWith(start);
   const name = isCut && tree.czxid(last) === czxid ? nameOf(last) : start;

@@ -6,7 +6,7 @@ export const cursorNameMax = 1000;
 const isDigit = (code: number): boolean => code >= 0x30 && code <= 0x39;
 
 /** The sequence number of a name, or -1. The negative numbers after an overflow follow the positive ones. */
-function sequenceOf(name: string): number {
+export function sequenceOf(name: string): number {
   // A cursor truncates a long name, so the end of such a name must not decide its position.
   if (name.length >= cursorNameMax || !isDigit(name.charCodeAt(name.length - 9))) return -1;
   const digits = /(?<=[-_])-\d{9,10}$|(?<!\d)\d{10}$/.exec(name.slice(-12))?.[0];

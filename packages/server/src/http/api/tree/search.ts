@@ -35,32 +35,44 @@ function startOf(tree: Tree, cursor: string | undefined): number {
   );
 }
 
+interface StatFields<N> {
+  kind(node: N): string;
+  owner(node: N): bigint;
+  dataLength(node: N): number;
+  mtime(node: N): number;
+}
+
 /** One predicate for each Stat filter in the query. */
-function conditionsOf(query: Query, tree: Tree): ((node: number) => boolean)[] {
+export function conditionsOf<N>(query: Query, tree: StatFields<N>): ((node: N) => boolean)[] {
   const { kind, minBytes, modifiedAfter, modifiedBefore } = query;
   const owner = query.owner === undefined ? undefined : BigInt.asIntN(64, BigInt(query.owner));
   return [
-    owner !== undefined && ((node: number) => tree.kind(node) === 'ephemeral' && tree.owner(node) === owner),
-    kind !== undefined && ((node: number) => tree.kind(node) === kind),
-    minBytes !== undefined && ((node: number) => Math.max(0, tree.dataLength(node)) >= minBytes),
-    modifiedAfter !== undefined && ((node: number) => tree.mtime(node) > modifiedAfter),
-    modifiedBefore !== undefined && ((node: number) => tree.mtime(node) < modifiedBefore),
+    owner !== undefined && ((node: N) => tree.kind(node) === 'ephemeral' && tree.owner(node) === owner),
+    kind !== undefined && ((node: N) => tree.kind(node) === kind),
+    minBytes !== undefined && ((node: N) => Math.max(0, tree.dataLength(node)) >= minBytes),
+    modifiedAfter !== undefined && ((node: N) => tree.mtime(node) > modifiedAfter),
+    modifiedBefore !== undefined && ((node: N) => tree.mtime(node) < modifiedBefore),
   ].filter((condition) => condition !== false);
 }
 
-function excerptOf(data: Buffer, wanted: Buffer): string | undefined {
+export function excerptOf(data: Buffer, wanted: Buffer): string | undefined {
   const at = data.indexOf(wanted);
   if (at < 0) return undefined;
   const text = data.toString('utf8', Math.max(0, at - excerptBytes), at + wanted.length + excerptBytes);
   return text.replace(/^\ufffd+|\ufffd+$/g, '');
 }
 
-/** Compiles the query. Throws ProblemError. */
-export function searchOf(query: Query): (reader: TreeReader, pace: Pace) => Steps<Page> {
-  const { glob, regex, contains, limit } = query;
+/** Compiles the path patterns of the query. Throws ProblemError. */
+export function patternsOf({ glob, regex }: Query) {
   const patterns = [...(glob === undefined ? [] : [globOf(glob)]), ...(regex === undefined ? [] : [regexOf(regex)])];
   const instructions = patterns.reduce((sum, pattern) => sum + pattern.instructions, 0);
-  const pathLengthMax = pathLengthMaxFor(instructions);
+  return { patterns, instructions, pathLengthMax: pathLengthMaxFor(instructions) };
+}
+
+/** Compiles the query. Throws ProblemError. */
+export function searchOf(query: Query): (reader: TreeReader, pace: Pace) => Steps<Page> {
+  const { contains, limit } = query;
+  const { patterns, instructions, pathLengthMax } = patternsOf(query);
   const wanted = contains === undefined ? undefined : Buffer.from(contains);
   return function* search(reader, pace) {
     const { tree } = reader;

@@ -1,0 +1,162 @@
+// The health, size and load of a cluster. The servers are asked only while a page shows the results.
+
+import type { Alert, Ensemble, RouteOutput, Samples } from '@corral/api';
+import { formatMember, formatZxid } from '@corral/protocol';
+import { serverFindings } from '@corral/server/cluster';
+import { Timeline, healthOf } from '@corral/server/console';
+import type { Feed } from '@corral/server/console';
+import type { Link } from './link.ts';
+import { Survey } from './survey.ts';
+import type { Answer, Fields, Surveyed } from './survey.ts';
+
+interface Sample {
+  readonly time: number;
+  readonly opsPerSecond: number;
+  readonly outstanding: number;
+  readonly connections: number;
+}
+
+/** All tabs share a survey for this long. */
+const freshMs = 2000;
+const samplesMs = 15 * 60_000;
+/** The console is no member. */
+const noServer = -1;
+
+const sumOf = (all: readonly Fields[], name: string): number => all.reduce((sum, one) => sum + Number(one[name]), 0);
+
+export class Monitor {
+  /** The number of nodes at the last survey. */
+  nodes = 0;
+  readonly #link: Link;
+  readonly #survey: Survey;
+  readonly #timeline = new Timeline(undefined, Date.now());
+  readonly #metrics = new WeakMap<Surveyed, Promise<Fields[]>>();
+  #current: Promise<Surveyed> | undefined;
+  #previous: { readonly time: number; readonly serving: readonly Answer[] } | undefined;
+  #samples: readonly Sample[] = [];
+
+  constructor(link: Link) {
+    this.#link = link;
+    this.#survey = new Survey(link);
+  }
+
+  async health(): Promise<RouteOutput<'GET /health'>> {
+    const surveyed = await this.#surveyed();
+    const session = { problem: surveyed.problem, expiredAt: this.#link.expiredAt };
+    return {
+      state: healthOf(surveyed.status),
+      ensemble: ensembleOf(surveyed),
+      events: [...this.#timeline.events],
+      session,
+    };
+  }
+
+  async overview(): Promise<RouteOutput<'GET /overview'>> {
+    const surveyed = await this.#surveyed();
+    const { status, serving } = surveyed;
+    if (!this.#metrics.has(surveyed))
+      this.#metrics.set(surveyed, Promise.all(serving.map((one) => this.#survey.metrics(one))));
+    const metrics = await this.#metrics.get(surveyed)!;
+    const anyOf = (name: string): number => Number(metrics.find((one) => Object.hasOwn(one, name))?.[name]);
+    const figures = {
+      nodes: Number(serving.at(0)?.fields['Node count']),
+      dataBytes: anyOf('zk_approximate_data_size'),
+      sessions: anyOf('zk_global_sessions'),
+      watches: metrics.length === 0 ? NaN : sumOf(metrics, 'zk_watch_count'),
+      uptimeMs: anyOf('zk_uptime'),
+    };
+    const unknown = (Object.keys(figures) as (keyof typeof figures)[]).filter((name) => Number.isNaN(figures[name]));
+    for (const name of unknown) figures[name] = 0;
+    const alerts = serverFindings({ status, clockAheadMs: null }).flatMap(([check, findings]) =>
+      findings.map((one): Alert => ({
+        check,
+        ...one,
+        ...(one.values?.['state'] === 'not asked' && { level: 'warning' }),
+      })),
+    );
+    const zxid = formatZxid(this.#link.lastZxid);
+    return { ensemble: ensembleOf(surveyed), alerts, zxid, ...figures, apiWatches: 0, unknown };
+  }
+
+  samples(after = 0): Samples {
+    const rows = this.#samples.filter(({ time }) => time > after);
+    const column = (name: keyof Sample): number[] => rows.map((row) => row[name]);
+    return {
+      stepMs: freshMs,
+      time: column('time'),
+      opsPerSecond: column('opsPerSecond'),
+      outstanding: column('outstanding'),
+      connections: column('connections'),
+      p50Ms: rows.map(() => null),
+      p99Ms: rows.map(() => null),
+      fsyncBoundsMs: [],
+      fsyncs: rows.map(() => []),
+    };
+  }
+
+  feed(): Feed<'metrics'> {
+    let sentUpTo = Date.now();
+    const poll = (): Samples | undefined => {
+      this.#surveyed().catch(() => undefined);
+      const fresh = this.samples(sentUpTo);
+      sentUpTo = fresh.time.at(-1) ?? sentUpTo;
+      return fresh.time.length === 0 ? undefined : fresh;
+    };
+    return { poll };
+  }
+
+  #surveyed(): Promise<Surveyed> {
+    return (this.#current ??= this.#survey
+      .run()
+      .then((surveyed) => this.#record(surveyed, Date.now()))
+      .finally(() => setTimeout(() => (this.#current = undefined), freshMs).unref()));
+  }
+
+  #record(surveyed: Surveyed, time: number): Surveyed {
+    const { status, config, serving } = surveyed;
+    if (config !== undefined) {
+      const leader = status.members.find(({ id }) => id !== null && id === status.leader);
+      const state = {
+        sid: noServer,
+        config,
+        leader: leader?.id ?? undefined,
+        currentEpoch: leader?.epoch ?? 0,
+        learners: [],
+      };
+      this.#timeline.sample(state, time);
+      this.#timeline.surveyed(status.members, time);
+    }
+    const [all, previous] = [serving.map(({ fields }) => fields), this.#previous];
+    this.nodes = Number(all.at(0)?.['Node count']) || this.nodes;
+    this.#previous = { time, serving };
+    if (previous === undefined) return surveyed;
+    let received = 0;
+    for (const { address, fields } of serving) {
+      const before = previous.serving.find((one) => one.address === address)?.fields['Received'];
+      // The counter starts again after an election.
+      received += Math.max(0, Number(fields['Received']) - Number(before)) || 0;
+    }
+    const opsPerSecond = Math.round((received * 10_000) / Math.max(1, time - previous.time)) / 10;
+    const sample = {
+      time,
+      opsPerSecond,
+      outstanding: sumOf(all, 'Outstanding') || 0,
+      connections: sumOf(all, 'Connections') || 0,
+    };
+    this.#samples = [...this.#samples.filter((one) => one.time > time - samplesMs), sample];
+    return surveyed;
+  }
+}
+
+function ensembleOf({ status: { members, leader, quorum }, config }: Surveyed): Ensemble {
+  return {
+    members: members.map(({ latencyMs: _, ...member }) => {
+      const configured = config?.members.get(member.id ?? noServer);
+      return { ...member, line: configured === undefined ? null : formatMember(configured), isSelf: false };
+    }),
+    leader,
+    quorum: quorum && { voters: quorum.voters, up: quorum.up, size: quorum.size, survives: quorum.survives },
+    version: config === undefined ? null : formatZxid(config.version),
+    reconfigEnabled: false,
+  };
+}

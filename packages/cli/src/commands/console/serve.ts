@@ -1,0 +1,102 @@
+// Runs the console until it is interrupted. Its clusters are that of the command line, and the saved contexts.
+
+import { formatHostPort } from '@corral/protocol';
+import { startConsole } from '@corral/server/console';
+import { checkedContext, readContexts } from '../../connection/contexts.ts';
+import { serversOf } from '../../connection/servers.ts';
+import { resolveTarget } from '../../connection/target.ts';
+import type { Target } from '../../connection/target.ts';
+import { UsageError, hasCode } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { warn } from '../../lib/user-input.ts';
+import { aborted, line } from '../../lib/verb.ts';
+import { openHistory } from '../history/source.ts';
+import type { Invocation } from '../history/source.ts';
+import { Cluster } from './cluster.ts';
+
+export interface ConsoleFlags {
+  readonly write?: boolean;
+  readonly port?: number;
+  readonly scanRate: number;
+  readonly dataDir?: string;
+  readonly dataLogDir?: string;
+}
+
+const defaultPort = 8181;
+
+export async function serve(invocation: Invocation<ConsoleFlags>): Promise<void> {
+  const { globals, context } = invocation;
+  const first = await firstCluster(invocation);
+  const clusters = [first, ...(await savedClusters(invocation)).filter(({ name }) => name !== first.name)];
+  try {
+    await first.link.client().catch((error: unknown) => {
+      const { cause, message } = error as Error;
+      // A server may come back, but a wrong password stays wrong.
+      if (hasCode(cause, 'AuthFailed')) throw cause;
+      warn(context, `${message}; the console keeps trying`);
+    });
+    const [server, interrupted] = [await listen(clusters, invocation), context.interrupted()];
+    const value = { url: server.url, cluster: first.name, write: first.isWritable };
+    const mode = first.isWritable ? 'with write access' : 'read-only (--write allows changes)';
+    context.stderr.write(line(`Console for ${first.name}, ${mode}. Keep this address private; Ctrl-C stops it.`));
+    await report(context, globals.output, { value, rows: [value], text: () => line(server.url) });
+    await aborted(interrupted);
+    await server.close();
+  } finally {
+    await Promise.all(clusters.map(({ link }) => link.close()));
+  }
+}
+
+async function listen(clusters: readonly Cluster[], { flags: { port }, context }: Invocation<ConsoleFlags>) {
+  const onError = (error: unknown): void => warn(context, `a request failed: ${String(error)}`);
+  try {
+    return await startConsole({ clusters, onError, port: port ?? defaultPort });
+  } catch (error) {
+    if (!hasCode(error, 'EADDRINUSE')) throw error;
+    if (port !== undefined) throw new UsageError(`port ${port} is in use; choose another with --port`);
+    return startConsole({ clusters, onError, port: 0 });
+  }
+}
+
+/** A connection string may hold a password, so it is not shown as given. */
+function nameOf(target: Target): string {
+  if (target.context !== undefined && target.isServerNamed !== true) return target.context;
+  const { endpoints, chroot } = serversOf(target);
+  return endpoints.map(formatHostPort).join() + chroot;
+}
+
+async function firstCluster(invocation: Invocation<ConsoleFlags>): Promise<Cluster> {
+  const [{ flags }, { target, timeout }] = [invocation, invocation.globals];
+  const history = (flags.dataDir ?? flags.dataLogDir) === undefined ? undefined : () => openHistory(invocation);
+  await history?.();
+  return new Cluster({
+    name: nameOf(target),
+    server: target.server,
+    target: () => Promise.resolve(target),
+    isWritable: flags.write === true,
+    scanRate: flags.scanRate,
+    timeout,
+    history,
+  });
+}
+
+/** They get neither --auth nor CORRAL_AUTH, which are meant for the first cluster. */
+async function savedClusters({ flags, globals, context }: Invocation<ConsoleFlags>): Promise<Cluster[]> {
+  const withoutAuth = { ...context, env: { ...context.env, CORRAL_AUTH: undefined } };
+  const shared = { isWritable: false, scanRate: flags.scanRate, timeout: globals.timeout };
+  const saved = await readContexts(context).catch((error: unknown) => warn(context, (error as Error).message));
+  return Object.entries(saved?.contexts ?? {}).flatMap(([name, entry]) => {
+    const target = async (): Promise<Target> => {
+      const now = await resolveTarget({ server: undefined, context: name, auth: [] }, withoutAuth);
+      if (now.server !== entry.server)
+        throw new UsageError('the context has other servers now; restart corral console');
+      return now;
+    };
+    try {
+      return new Cluster({ ...shared, name, target, server: checkedContext(name, entry, context).server });
+    } catch (error) {
+      warn(context, `the context "${name}" is left out: ${(error as Error).message}`);
+      return [];
+    }
+  });
+}

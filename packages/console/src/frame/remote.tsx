@@ -1,0 +1,89 @@
+// The parts of the frame that only `corral console` has.
+
+import { useEffect } from 'preact/hooks';
+import { remote } from '../api/client.ts';
+import { health } from '../api/health.ts';
+import { cancelScans, isScanLong, oversizedNodes } from '../api/scans.ts';
+import type { PageRow } from '../pages.ts';
+import { link, route } from '../router.ts';
+import { titles } from '../strings/frame.ts';
+import { t } from '../strings/remote.ts';
+import { Notice, Page } from '../ui/layout.tsx';
+import { Safe, visible } from '../ui/safe.tsx';
+
+const expiryShownMs = 60_000;
+
+/** Loads the page anew, so that no data or draft of one cluster reaches another. */
+export function ClusterSwitch() {
+  const { cluster, clusters = [] } = remote() ?? {};
+  if (clusters.length === 0) return null;
+  const show = (name: string) => location.assign(`?cluster=${encodeURIComponent(name)}${link(route.value.page)}`);
+  return (
+    <select
+      aria-label={t.cluster}
+      title={cluster}
+      value={cluster}
+      onChange={(event) => show(event.currentTarget.value)}
+    >
+      {clusters.map((name) => (
+        <option value={name}>{visible(name)}</option>
+      ))}
+    </select>
+  );
+}
+
+export function RemoteNotices() {
+  useEffect(() => void (oversizedNodes.value = []), [route.value.page, route.value.params.path]);
+  const { problem, expiredAt } = health.value?.session ?? {};
+  if (problem)
+    return (
+      <Notice tone="bad">
+        {t.noSession}{' '}
+        <small lang="en">
+          <Safe text={problem} max={600} />
+        </small>
+      </Notice>
+    );
+  return (
+    <>
+      {health.value?.state === 'down' && <Notice tone="bad">{t.noQuorum}</Notice>}
+      {Date.now() - (expiredAt ?? 0) < expiryShownMs && <Notice tone="warn">{t.expired}</Notice>}
+      {oversizedNodes.value.length > 0 && (
+        <Notice tone="warn">
+          {t.oversized} <Safe text={oversizedNodes.value.join(', ')} max={400} />
+        </Notice>
+      )}
+      {isScanLong.value && (
+        <Notice>
+          {t.scanning} <button onClick={cancelScans}>{t.stop}</button>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+/** For the pages that need a server's own state: the command that works with Apache. */
+const commands: Partial<Record<PageRow['id'], string>> = {
+  sessions: 'corral sessions',
+  watches: 'corral watchers',
+  log: 'corral history / --data-dir DIR',
+  storage: 'corral doctor --data-dir DIR',
+  access: 'corral acl get PATH',
+  settings: 'corral conf',
+};
+
+export const needsServer = ({ id, needs }: { readonly id: string; readonly needs?: PageRow['needs'] }): boolean =>
+  remote() !== undefined && (needs !== undefined || Object.hasOwn(commands, id));
+
+export function ServerOnlyPage({ id }: Pick<PageRow, 'id'>) {
+  return (
+    <Page title={titles[id]}>
+      <Notice>{t.needsServer}</Notice>
+      {commands[id] && (
+        <p>
+          {t.command} <code>{commands[id]}</code>
+        </p>
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,13 @@
+// `@corral/server/console`: the HTTP server of `corral console`, and the rules that its tree shares with the local one.
+
+export { healthOf } from './cluster/members.ts';
+export { fullPath, fullRequest, relativePath } from './http/api/common/chroot.ts';
+export { aclEntryJson, cursorOf, partsOfCursor, statJson } from './http/api/common/values.ts';
+export type { Feed } from './http/api/context/feed.ts';
+export type { HistoryAccess, TreeAccess } from './http/api/context/tree-access.ts';
+export { startConsole } from './http/api/remote.ts';
+export type { RemoteCluster } from './http/api/remote.ts';
+export { checkStart, pageCharactersMax, partsOfListCursor, previewOf } from './http/api/tree/children.ts';
+export { compareNaturally, cursorNameMax, sequenceOf } from './http/api/tree/natural-order.ts';
+export { conditionsOf, excerptOf, patternsOf } from './http/api/tree/search.ts';
+export { Timeline } from './status/timeline.ts';

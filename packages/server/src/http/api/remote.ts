@@ -1,0 +1,111 @@
+// The HTTP server of `corral console`: the same console and API, for ensembles that are reached as a client. It acts
+// with the operator's credentials, so it listens only on loopback and admits only callers with its token.
+
+import { ProblemError, routes } from '@corral/api';
+import type { Me, RouteName, RouteOutput } from '@corral/api';
+import type { FastifyRequest } from 'fastify';
+import { isLoopbackAddress } from '../../util/addresses.ts';
+import { Scans } from '../../util/scans.ts';
+import { corralVersion } from '../../util/version.ts';
+import { buildApp, listen } from '../admin/admin-server.ts';
+import type { AdminServer } from '../admin/admin-server.ts';
+import { hostNameOf } from '../common/known-hosts.ts';
+import { consolePath, linkTo } from '../common/links.ts';
+import { Refusal } from '../common/refusal.ts';
+import type { Handlers, TreeCall } from './context/call.ts';
+import { treeHandlers } from './handlers/index.ts';
+import { badAddress, serveRoutes } from './router.ts';
+import { csrfParameter } from './web/logins.ts';
+import { TokenCallers } from './web/token-callers.ts';
+import type { TokenCaller } from './web/token-callers.ts';
+import { serveUi } from './web/ui.ts';
+
+export interface RemoteCluster {
+  readonly name: string;
+  readonly isWritable: boolean;
+  readonly hasHistory: boolean;
+  /** The tree for one request. It must not connect before it is used, because the caller may still be refused. */
+  access(signal: AbortSignal): Pick<TreeCall, 'tree' | 'past' | 'subscribe'>;
+  readonly monitor: {
+    overview(): Promise<RouteOutput<'GET /overview'>>;
+    health(): Promise<RouteOutput<'GET /health'>>;
+    samples(): RouteOutput<'GET /metrics'>;
+  };
+}
+
+export interface ConsoleOptions extends Pick<TreeCall, 'onError'> {
+  /** The first one is the default. */
+  readonly clusters: readonly RemoteCluster[];
+  readonly port: number;
+}
+
+interface RemoteCall extends TreeCall {
+  readonly caller: TokenCaller;
+  readonly cluster: RemoteCluster;
+}
+
+const clusterParameter = 'cluster';
+
+/** Resolves to the server, whose URL includes the token. */
+export async function startConsole({ clusters, port, onError }: ConsoleOptions): Promise<AdminServer> {
+  const [callers, scans] = [new TokenCallers(), new Scans()];
+  const app = await buildApp({ onError, badAddress }, '/commands');
+  app.addHook('onRequest', (request, _, done) => done(hostRefusal(request)));
+  app.get('/', (request, reply) => reply.redirect(linkTo(consolePath, request)));
+  serveUi(app, () => undefined);
+  await serveRoutes<RemoteCall>(app, {
+    handlers: handlersOf(callers, clusters),
+    parameters: [csrfParameter, clusterParameter],
+    callOf(_, exchange) {
+      const { request } = exchange.reply;
+      const wanted = (request.query as Record<string, unknown>)[clusterParameter] ?? clusters[0].name;
+      const found = clusters.find(({ name }) => name === wanted);
+      const caller = callers.identify(request, found?.isWritable === true);
+      // A caller without the token must not learn which contexts exist.
+      if (found === undefined && caller.can().read)
+        throw new ProblemError('NotFound', 'query.cluster: no such context was saved when corral console started');
+      const cluster = found ?? clusters[0];
+      const access = cluster.access(exchange.signal);
+      return { ...exchange, ...access, caller, cluster, scans, onError, isMasked: () => false };
+    },
+    onError,
+  });
+  const server = await listen(app, '127.0.0.1', port);
+  return { ...server, url: `${server.url}${consolePath}#token=${callers.token}` };
+}
+
+/** After DNS rebinding, a page still sends its own host name. */
+function hostRefusal({ headers }: FastifyRequest): Refusal | undefined {
+  const host = hostNameOf(headers.host ?? '');
+  if (host === 'localhost' || isLoopbackAddress(host)) return undefined;
+  return new Refusal(403, 'Unknown host: corral console answers only at 127.0.0.1 and localhost; use an SSH tunnel');
+}
+
+function needsServer(): never {
+  throw new ProblemError('Unimplemented', "the client protocol does not offer this; use a Corral server's own console");
+}
+
+function handlersOf(callers: TokenCallers, clusters: readonly RemoteCluster[]): Handlers<RemoteCall> {
+  const meOf = (caller: TokenCaller, { name, hasHistory }: RemoteCluster): Me => ({
+    identities: [...caller.identities],
+    loggedIn: caller.can().read,
+    can: caller.can(),
+    csrfToken: caller.login?.csrfToken ?? null,
+    server: { id: null, version: corralVersion },
+    remote: caller.can().read
+      ? { cluster: name, clusters: clusters.map((one) => one.name), hasHistory }
+      : { cluster: '', clusters: [], hasHistory: false },
+  });
+  const unserved = Object.fromEntries(Object.keys(routes).map((name) => [name, needsServer]));
+  return {
+    ...(unserved as Record<RouteName, typeof needsServer>),
+    ...treeHandlers(),
+    'GET /me': (_, { caller, cluster }) => meOf(caller, cluster),
+    'POST /login': ({ body }, { caller, cluster, reply }) => meOf(callers.logIn(caller, body, reply), cluster),
+    'POST /logout': (_, { caller, cluster, reply }) => meOf(callers.logOut(caller, reply), cluster),
+    'GET /overview': (_, { cluster }) => cluster.monitor.overview(),
+    'GET /health': (_, { cluster }) => cluster.monitor.health(),
+    'GET /servers': async (_, { cluster }) => (await cluster.monitor.health()).ensemble,
+    'GET /metrics': (_, { cluster }) => cluster.monitor.samples(),
+  };
+}
