@@ -2,7 +2,7 @@
 
 import type { RouteInput } from '@corral/api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { backends, serverWith } from './backends.ts';
+import { backends, corralConsole, serverWith } from './backends.ts';
 import { apiServer, createAll } from './http.ts';
 import type { ApiServer, HttpClient } from './http.ts';
 
@@ -21,7 +21,7 @@ const apply = async (change: Change) =>
 const exported = async (path: string) =>
   (await http.call('POST /subtree/export', { body: { path } })).nodes.map((node) => ({ ...node, ctime: undefined }));
 
-describe.each(backends)('subtrees, %s', (backend) => {
+describe.each(backends)('subtrees of a %s tree', (backend) => {
   let server: ApiServer;
   beforeAll(async () => {
     server = await serverWith(backend);
@@ -112,4 +112,15 @@ it('reveals no masked data, neither in a file, nor at another path, nor by compa
     expect(await refused({ action, path: '/app', to: '/x' })).toBe('Forbidden');
   expect(await refused(importOf('/app', [{ path: '/secret', data: 'word' }]))).toBe('Forbidden');
   expect(JSON.stringify(await plan({ action: 'delete', path: '/app/secret' }))).not.toContain('word');
+});
+
+it('exports through a read-only console, which neither plans nor applies', async () => {
+  await using server = await apiServer();
+  await createAll(await server.wire(), ['/app', '/app/x'], 'word');
+  await using remote = await corralConsole(['-s', `127.0.0.1:${server.port}/app`]);
+  ({ http } = remote);
+  const change = { action: 'delete', path: '/x' } as const;
+  expect(await refused(change)).toBe('Forbidden');
+  expect((await http.problem('POST /subtree/apply', { body: { change, plan: '' } })).code).toBe('Forbidden');
+  expect(await exported('/')).toMatchObject([{ path: '' }, { path: '/x', data: 'word' }]);
 });
