@@ -20,7 +20,7 @@ export function rootFields() {
   );
   return {
     // Yarn 1 does not add the files of `bin` by itself.
-    files: [output, 'tools/check-install.mjs', 'tools/corral.mjs'],
+    files: [output, 'tools/check-install.mjs', 'tools/corral.mjs', 'tools/zkCli.mjs', 'tools/zkServer.mjs'],
     typesVersions: { '*': Object.fromEntries(published.flatMap((row) => typePathsOf(row, `./${output}`, row.name))) },
     exports: { ...Object.fromEntries(subpaths), './package.json': './package.json' },
     dependencies: librariesOf(readdirSync(inWorkspace('')).filter((name) => !name.includes('.'))),

@@ -15,7 +15,7 @@ import { packages, packed } from './tarballs.ts';
 const kilobytesMax = { client: 250, recipes: 170, testing: 3500, server: 3500, cli: 3400 };
 
 const belongs =
-  /^(LICENSE|README\.md|package\.json|bin\/corral\.js|dist\/[\w-]+\.c?js|types\/(.*\.d\.m?ts|package\.json)|console\/\w.*)$/;
+  /^(LICENSE|README\.md|package\.json|bin\/(corral|zkCli|zkServer)\.js|dist\/[\w-]+\.c?js|types\/(.*\.d\.m?ts|package\.json)|console\/\w.*)$/;
 
 const [tarball, project] = [packed(), emptyProject()];
 

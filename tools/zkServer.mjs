@@ -1,0 +1,3 @@
+#!/usr/bin/env node
+// The name of this file selects the command. On Windows and with pnpm, no link provides that name.
+import './corral.mjs';
