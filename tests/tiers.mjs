@@ -36,6 +36,7 @@ export const parts = {
   clients: { tier: 'ci', dirs: ['tests/compat/{clients,recipes}'] },
   systems: { tier: 'full', dirs: ['tests/compat/systems'] },
   browser: { tier: 'ci', dirs: ['tests/browser'] },
+  platforms: { tier: 'full', dirs: ['tests/platforms'] },
   bench: { tier: 'full', dirs: ['tests/bench'] },
   releases: { tier: 'ci', dirs: ['tests/compat/releases'] },
   integration: { tier: 'ci', dirs: ['tests/integration', 'examples'], shared: true },

@@ -38,10 +38,10 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.plan.outputs.parts) }}
-        node: [20]
+        node: [24]
         include:
           - { part: unit smoke integration, node: 22 }
-          - { part: unit smoke integration, node: 24 }
+          - { part: unit smoke integration, node: 20 }
     # Root, because the tests install packages and create network namespaces.
     container:
       image: node:${{ matrix.node }}-bookworm
@@ -51,11 +51,33 @@ jobs:
         with:
           fetch-depth: 0 # tests/faults/queue builds the workers of earlier releases
       - run: git config --global --add safe.directory '*'
-      - run: apt-get update && apt-get install -y default-jdk-headless maven golang python3-venv iproute2
+      - run: apt-get update && apt-get install -y default-jdk-headless maven python3-venv iproute2
+      - uses: actions/setup-go@v6
+        with: { go-version: '1.26', cache: false }
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ env.FULL }} ${{ matrix.part }}
+      # The full tier always runs on the Node that the executable ships.
+      - run: .ci/run ${{ matrix.node == 24 && env.FULL || '' }} ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: matrix.part == 'coverage'
         with:
           name: coverage
           path: coverage
+
+  development:
+    name: ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+      - run: npm test
+      - run: node tools/test.mjs tests/platforms/native
+        if: ${{ !cancelled() }}
+        env:
+          TIER: full

@@ -2,7 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { claim, installing } from './claims.ts';
 
-it('gives a name to one holder at a time', async () => {
+const onLinux = it.runIf(process.platform === 'linux');
+
+onLinux('gives a name to one holder at a time', async () => {
   const name = `test-${process.pid}`;
   const first = await claim(name);
   expect(await claim(name)).toBeUndefined();
@@ -12,7 +14,7 @@ it('gives a name to one holder at a time', async () => {
   second!.close();
 });
 
-it('runs installations in turn, also nested and failing ones', async () => {
+onLinux('runs installations in turn, also nested and failing ones', async () => {
   const steps: string[] = [];
   const install = () =>
     installing(`outer-${process.pid}`, async () => {

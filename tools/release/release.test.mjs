@@ -84,11 +84,14 @@ describe('change notes on disk', () => {
     ['a.fixed.md', 'A.\n\nB.', 'one paragraph'],
   ])('are refused as %s with %j', (name, text, message) => expect(() => next({ [name]: text })).toThrow(message));
 
-  it('must not be symlinks, which would copy another file into the changelog', () => {
-    const folder = folderWith({ '.secret': 'A password.' });
-    symlinkSync(join(folder, '.secret'), join(folder, 'a.fixed.md'));
-    expect(() => readNotes(folder)).toThrow('is a file');
-  });
+  it.skipIf(process.platform === 'win32')(
+    'must not be symlinks, which would copy another file into the changelog',
+    () => {
+      const folder = folderWith({ '.secret': 'A password.' });
+      symlinkSync(join(folder, '.secret'), join(folder, 'a.fixed.md'));
+      expect(() => readNotes(folder)).toThrow('is a file');
+    },
+  );
 
   it('lose no line of the changelog of this repository', () => {
     const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8');

@@ -1,5 +1,5 @@
 import { userInfo } from 'node:os';
-import { normalize } from 'node:path';
+import { delimiter, normalize, sep } from 'node:path';
 import { expect, it } from 'vitest';
 import { expand } from './jaas-properties.ts';
 import { load, minimal } from './testing/loading.ts';
@@ -7,9 +7,9 @@ import { load, minimal } from './testing/loading.ts';
 const location = '-Djava.security.auth.login.config=';
 
 it.each([
-  ['${user.home}${/}k', `${userInfo().homedir}/k`],
-  ['${user.name}${path.separator}${user.dir}', `${userInfo().username}:${process.cwd()}`],
-  ['${{a${b}}}${/}', '${{a${b}}}/'],
+  ['${user.home}${/}k', `${userInfo().homedir}${sep}k`],
+  ['${user.name}${path.separator}${user.dir}', `${userInfo().username}${delimiter}${process.cwd()}`],
+  ['${{a${b}}}${/}', '${{a${b}}}' + sep],
   ['$a${b', '$a${b'],
   ['${a{b}', undefined],
   ['${toString}', undefined],
@@ -22,7 +22,7 @@ it.each([
   [[`${location}file:\${user.home}/jaas`, '-Duser.home=/zk'], '/zk/jaas'],
   [[`${location}file://\${user.home}/jaas`, '-Duser.home=/zk'], '/zk/jaas'],
 ])('expands the location in %j', (argv, expected) => {
-  expect(normalize(load(argv).config.jaasFile!)).toBe(expected);
+  expect(normalize(load(argv).config.jaasFile!)).toBe(normalize(expected));
 });
 
 it('expands properties that are settings, and extra keys of zoo.cfg', () => {

@@ -52,6 +52,8 @@ export function invocationOf(words: readonly string[], env: Env): Invocation {
 /** Runs a line of sh or cmd.exe, with literal arguments appended. */
 export function shellInvocation(script: string, args: readonly string[], env: Env): Invocation {
   if (!isWindows()) return { words: ['sh', '-c', args.length > 0 ? `${script} "$@"` : script, 'sh', ...args], env };
+  if (/%CORRAL_PATH[%:]/i.test(script))
+    throw new Error('cmd.exe would execute a node name in %CORRAL_PATH%; read the variable inside your program');
   // cmd.exe has no escape for % inside quotes, but it does not expand the value of a variable again.
   const line = args.length > 0 ? `${script} %CORRAL_ARGUMENTS%`.trimStart() : script;
   return {

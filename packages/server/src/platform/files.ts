@@ -87,5 +87,9 @@ function replaceOpenFile(from: string, to: string): void {
     fs.renameSync(old, to);
     throw error;
   }
-  fs.unlinkSync(old);
+  try {
+    fs.unlinkSync(old);
+  } catch (error) {
+    if (!isInUse(error)) throw error;
+  }
 }

@@ -1,4 +1,4 @@
-// What differs between Linux, macOS and Windows. This is also the entry point `@corral/server/platform`, for the CLI.
+// The differences of Linux, macOS and Windows. This is also the entry point `@corral/server/platform`, for the CLI.
 
 export { defaultEditor, findCommand, invocationOf, shellInvocation } from './commands.ts';
 export type { Invocation } from './commands.ts';

@@ -14,10 +14,12 @@ interface ProcessInfo {
 /** Unit of start times in /proc, on every machine that Node supports. */
 const ticksPerSecond = 100;
 
-const hasProc = (): boolean => existsSync('/proc/self/stat');
+/** Wine shows the /proc of its host, whose process ids are not those of Windows. */
+const hasProc = (): boolean => !isWindows() && existsSync('/proc/self/stat');
 
 /** The fields of /proc/PID/stat from the state on; none if it is missing. The name before them may contain anything. */
 function statusOf(pid: number | 'self'): string[] {
+  if (!hasProc()) return [];
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     return stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -11,11 +11,13 @@ const content = randomBytes(3 << 20);
 const kept = (2 << 20) + 5;
 let dir: string;
 let log: string;
+let mode: number;
 
 beforeEach(() => {
   dir = fs.mkdtempSync(join(tmpdir(), 'corral-files-'));
   log = join(dir, 'log.1');
   fs.writeFileSync(log, content, { mode: 0o600 });
+  ({ mode } = fs.statSync(log));
 });
 
 afterEach(() => {
@@ -30,22 +32,22 @@ function failWrites(code: string): void {
 
 function expectOnlyLog(size: number): void {
   expect(fs.readFileSync(log).equals(content.subarray(0, size))).toBe(true);
-  expect([fs.readdirSync(dir), fs.statSync(log).mode & 0o777]).toEqual([['log.1'], 0o600]);
+  expect([fs.readdirSync(dir), fs.statSync(log).mode]).toEqual([['log.1'], mode]);
 }
 
 test('truncate replaces the file with a shorter copy', () => {
-  const { ino } = fs.statSync(log);
+  const { ino } = fs.statSync(log, { bigint: true });
   new NodeFiles().truncate(log, kept);
   expectOnlyLog(kept);
-  expect(fs.statSync(log).ino).not.toBe(ino);
+  expect(fs.statSync(log, { bigint: true }).ino).not.toBe(ino);
 });
 
 test('a file on a full disk is truncated in place', () => {
-  const { ino } = fs.statSync(log);
+  const { ino } = fs.statSync(log, { bigint: true });
   failWrites('ENOSPC');
   new NodeFiles().truncate(log, kept);
   expectOnlyLog(kept);
-  expect(fs.statSync(log).ino).toBe(ino);
+  expect(fs.statSync(log, { bigint: true }).ino).toBe(ino);
 });
 
 test('a failed truncate leaves the file unchanged', () => {

@@ -170,7 +170,10 @@ test('without space to preallocate, the log still appends and warns once', async
   expect(read('log.1').zxids.length).toBe(19);
 });
 
-test.each([
+/** Windows has neither O_DSYNC nor FIFOs. */
+const onPosix = test.skipIf(process.platform === 'win32');
+
+onPosix.each([
   ['linux', true, []],
   ['darwin', true, ['fdatasync']],
   ['win32', true, ['fdatasync']],
@@ -207,7 +210,7 @@ test.each([0, 1 << 26])(
   },
 );
 
-test('appends and rolls continue while more calls hang on the snapshot disk than the pool has threads', async () => {
+onPosix('appends and rolls continue while more calls hang on the snapshot disk than the pool has threads', async () => {
   const [snapDir, pipe] = [path.join(dir, 'snapshots'), path.join(dir, 'pipe')];
   // Opening a FIFO blocks until it has a reader.
   execFileSync('mkfifo', [pipe]);

@@ -2,7 +2,7 @@
 
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { searchIn } from '../common/search.ts';
@@ -91,9 +91,9 @@ describe('the site', () => {
     const root = fileURLToPath(new URL('../../../..', import.meta.url));
     const site = makeSite(root, scripts);
     const menu = /<nav id="site-menu"[^]*?<\/nav>/.exec(String(site.get('index.html')))![0];
-    const pages = readdirSync(join(root, 'docs/guide'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-      /\/[^.]+\.md$/.test(name),
-    );
+    const pages = readdirSync(join(root, 'docs/guide'), { recursive: true, encoding: 'utf8' })
+      .map((name) => name.replaceAll(sep, '/'))
+      .filter((name) => /\/[^.]+\.md$/.test(name));
     expect(pages).toContain('develop/lock.md');
     expect(pages.filter((name) => !menu.includes(`docs/guide/${name.replace('.md', '.html')}`))).toEqual([]);
     for (const extension of ['.html', '.zh-CN.html']) {

@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { parseMember } from '@corral/protocol';
@@ -79,8 +79,8 @@ describe('corral init', () => {
     const configOf = (part: string) => {
       const lines = part.match(/(?<=^ +)(admin|console)\.\w+=.*$/gm)!;
       const files = new Map([
-        ['/zoo.cfg', zooCfg + lines.join('\n')],
-        ['/var/lib/corral/myid', '1'],
+        [resolve('/zoo.cfg'), zooCfg + lines.join('\n')],
+        [resolve('/var/lib/corral/myid'), '1'],
       ]);
       return loadConfig({ argv: ['/zoo.cfg'], env: {}, cwd: '/', readFile: (path) => files.get(path) }).config;
     };
@@ -101,7 +101,7 @@ describe('corral init', () => {
     await chmod(key, 0o644);
     expect((await init('--ensemble', '3', '--force')).code).toBe(0);
     expect(await text('server-1', 'zoo.cfg')).not.toBe('mine');
-    expect((await stat(key)).mode & 0o777).toBe(0o600);
+    if (process.platform !== 'win32') expect((await stat(key)).mode & 0o777).toBe(0o600);
   });
 
   it('starts the installed command, and a clone only when one is named', async () => {
@@ -153,27 +153,32 @@ interface Resource {
   spec: { template: { spec: { containers: { command: string[]; env: { name: string; value: string }[] }[] } } };
 }
 
-it.each(['--no-member-tls', '--reconfig'])('a pod of the manifest with %s loads its configuration', async (flag) => {
-  await init('--ensemble', '3', flag);
-  const manifest = (await text('kubernetes', 'corral.yaml'))
-    .replace(/\/data\b/g, `${dir}/data`)
-    .replaceAll('/etc/corral/', `${dir}/`);
-  const resources = parseAllDocuments(manifest).map((document) => document.toJS() as Resource);
-  await mkdir(join(dir, 'data'));
-  for (const [name, content] of Object.entries(resources[0].data)) await writeFile(join(dir, name), content);
-  const prepare = (POD_NAME: string): number | null =>
-    spawnSync('sh', [join(dir, 'prepare.sh')], { env: { ...process.env, POD_NAME } }).status;
-  expect(['corral-1', 'corral-1', 'corral-2'].map(prepare)).toEqual([0, 0, 1]);
+const withSh = it.skipIf(process.platform === 'win32');
 
-  const [container] = resources.at(-1)!.spec.template.spec.containers;
-  const env: Record<string, string> = {};
-  for (const [, name, value] of (await text('docker', 'Dockerfile')).matchAll(/^ +(\w+)=(\S+)/gm)) env[name] = value;
-  for (const { name, value } of container.env) env[name] = value;
-  expect(loadConfig({ argv: container.command.slice(2), env, cwd: dir })).toMatchObject({
-    config: { serverId: 2, dataLogDir: join(dir, 'data') },
-    ignored: [],
-  });
-});
+withSh.each(['--no-member-tls', '--reconfig'])(
+  'a pod of the manifest with %s loads its configuration',
+  async (flag) => {
+    await init('--ensemble', '3', flag);
+    const manifest = (await text('kubernetes', 'corral.yaml'))
+      .replace(/\/data\b/g, `${dir}/data`)
+      .replaceAll('/etc/corral/', `${dir}/`);
+    const resources = parseAllDocuments(manifest).map((document) => document.toJS() as Resource);
+    await mkdir(join(dir, 'data'));
+    for (const [name, content] of Object.entries(resources[0].data)) await writeFile(join(dir, name), content);
+    const prepare = (POD_NAME: string): number | null =>
+      spawnSync('sh', [join(dir, 'prepare.sh')], { env: { ...process.env, POD_NAME } }).status;
+    expect(['corral-1', 'corral-1', 'corral-2'].map(prepare)).toEqual([0, 0, 1]);
+
+    const [container] = resources.at(-1)!.spec.template.spec.containers;
+    const env: Record<string, string> = {};
+    for (const [, name, value] of (await text('docker', 'Dockerfile')).matchAll(/^ +(\w+)=(\S+)/gm)) env[name] = value;
+    for (const { name, value } of container.env) env[name] = value;
+    expect(loadConfig({ argv: container.command.slice(2), env, cwd: dir })).toMatchObject({
+      config: { serverId: 2, dataLogDir: join(dir, 'data') },
+      ignored: [],
+    });
+  },
+);
 
 it.each([
   ['3888', 3889],

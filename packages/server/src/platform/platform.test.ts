@@ -1,0 +1,92 @@
+// These run on every platform. Where /proc exists, they also hide it, as on macOS.
+
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { DataDirInUse, dataDirHolder, lockDataDir } from '../storage/data-lock.ts';
+import {
+  describeProcess,
+  invocationOf,
+  isAlive,
+  isWindows,
+  renameFile,
+  renameFileSync,
+  shellInvocation,
+  syncDirectory,
+} from './index.ts';
+
+vi.mock('node:fs', async (original) => ({ ...(await original<typeof fs>()) }));
+
+let dir: string;
+beforeEach(() => {
+  dir = fs.mkdtempSync(join(tmpdir(), 'corral-platform-'));
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  fs.rmSync(dir, { recursive: true });
+});
+
+describe.each(['as it is', 'without /proc'])('this system %s', (variant) => {
+  beforeEach(() => {
+    const { existsSync } = fs;
+    if (variant === 'without /proc')
+      vi.spyOn(fs, 'existsSync').mockImplementation((path) => !String(path).startsWith('/proc') && existsSync(path));
+  });
+
+  test('a directory with a long path is locked, and a copy of it is not', async () => {
+    const [long, copy] = [join(dir, 'x'.repeat(120)), join(dir, 'copy')];
+    for (const one of [long, copy]) fs.mkdirSync(one);
+    const release = await lockDataDir(long);
+    await expect(lockDataDir(long)).rejects.toThrow(DataDirInUse);
+    for (const name of fs.readdirSync(long)) fs.writeFileSync(join(copy, name), '');
+    expect(await dataDirHolder(copy)).toBeNull();
+    release!();
+    expect([await dataDirHolder(long), fs.readdirSync(long)]).toEqual([null, []]);
+  });
+
+  test.runIf(!isWindows() && fs.existsSync('/bin/ps'))('a process is described until it exits', async () => {
+    const child = spawn('sleep', ['600']);
+    onTestFinished(() => void child.kill());
+    const { words, startedAt } = describeProcess(child.pid!)!;
+    expect(words.slice(0, 2)).toEqual(['sleep', '600']);
+    expect(Math.abs(Date.now() - startedAt)).toBeLessThan(600_000);
+    child.kill();
+    await once(child, 'exit');
+    expect([isAlive(child.pid!), describeProcess(child.pid!)]).toEqual([false, undefined]);
+  });
+});
+
+test.each([renameFile, renameFileSync])(
+  '%o replaces an open file, whose reader keeps the old bytes',
+  async (rename) => {
+    for (const name of ['old', 'new']) fs.writeFileSync(join(dir, name), name);
+    const reader = fs.openSync(join(dir, 'old'), 'r');
+    await rename(join(dir, 'new'), join(dir, 'old'));
+    expect([reader, join(dir, 'old')].map((file) => fs.readFileSync(file, 'utf8'))).toEqual(['old', 'new']);
+    fs.closeSync(reader);
+    expect(fs.readdirSync(dir)).toEqual(['old']);
+  },
+);
+
+test('a directory can be synced, unless it is missing', async () => {
+  await syncDirectory(dir);
+  await expect(syncDirectory(join(dir, 'missing'))).rejects.toThrow('ENOENT');
+});
+
+test('cmd.exe is not given a line that would execute a node name', () => {
+  vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+  expect(() => shellInvocation('echo %corral_path%', [], {})).toThrow('would execute a node name');
+});
+
+test('a script gets its arguments unchanged', () => {
+  fs.writeFileSync(join(dir, 'show.cjs'), 'console.log(JSON.stringify(process.argv.slice(2)))');
+  fs.writeFileSync(join(dir, 'show'), `#!/bin/sh\n"${process.execPath}" show.cjs "$@"`, { mode: 0o755 });
+  fs.writeFileSync(join(dir, 'show.cmd'), `@"${process.execPath}" show.cjs %*\r\n`);
+  const args = ['a b', '', 'x&y', 'a|b', 'say "hi"', 'my dir\\', '%PATH%', '$PATH'];
+  const { words, ...options } = invocationOf([join(dir, 'show'), ...args], process.env);
+  const { stdout } = spawnSync(words[0], words.slice(1), { ...options, cwd: dir, encoding: 'utf8' });
+  expect(stdout.trim()).toBe(JSON.stringify(args));
+});
