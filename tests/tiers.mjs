@@ -26,6 +26,7 @@ export const parts = {
   chart: { tier: 'ci', dirs: ['tests/packaging/chart'] },
   npm: { tier: 'ci', dirs: ['tests/packaging/{npm,git}'] },
   packages: { tier: 'full', dirs: ['tests/packaging/{executable,debian,image,backup,migrate}'] },
+  guest: { tier: 'full', dirs: ['tests/packaging/guest'] },
   fuzz: { tier: 'ci', dirs: ['tests/fuzz/{client,http}'] },
   // A corrupt greeting can make a server connect to any address.
   peers: { tier: 'ci', dirs: ['tests/fuzz/peer'], offline: true },
