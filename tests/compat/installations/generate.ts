@@ -111,7 +111,8 @@ export const common: Part = {
     jaas: logins,
     '.java.login.config': logins,
     security: 'login.config.url.1=file:<root>/jaas',
-    [first]: `CLIENT_JVMFLAGS="${jaas} -Dzookeeper.fips-mode=false"`,
+    // With `==`, Java skips the JAAS file of the security properties, whose sections would be duplicates.
+    [first]: `CLIENT_JVMFLAGS="${jaas.replace('=', '==')} -Dzookeeper.fips-mode=false"`,
   },
 };
 
