@@ -4,7 +4,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Engine } from '@corral/core';
 import type { SessionId } from '@corral/protocol';
 import { startServer } from '@corral/server';
@@ -96,7 +96,11 @@ export class DiskServer extends BaseServer implements TestedServer {
   }
 
   wipe(): void {
-    rmSync(join(this.#usedDir ?? this.#parts.dir, 'version-2'), { recursive: true, force: true });
+    const dir = resolve(this.#parts.dir);
+    // The other directory, such as /data for ./data, may belong to a real server.
+    if ((this.#usedDir ?? dir) !== dir)
+      throw new Error(`the server uses ${this.#usedDir}, not ${dir}; pass that absolute path to wipe it`);
+    rmSync(join(dir, 'version-2'), { recursive: true, force: true });
   }
   pause(): void {
     throw unsupported('pause()');
