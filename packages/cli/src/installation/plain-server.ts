@@ -20,7 +20,11 @@ export async function plainServerEnv(
     const file = found.variables['ZOOCFG']!;
     if (!isImageConfig(file, env))
       throw new UsageError(`ZOOCFGDIR and ZOOCFG name ${file}: use the command zkServer.sh start-foreground`);
-    return serverEnv(found);
+    // Start files in Bitnami's directory take the place of these.
+    return serverEnv({
+      ...found,
+      unread: [...found.unread, ...unreadFiles(resolve(cwd, env['ZOO_CONF_DIR']), found.files)],
+    });
   }
   const files = configFile === undefined ? [] : unreadFiles(dirname(resolve(cwd, configFile)), []);
   // With only properties in SERVER_JVMFLAGS, as in the unit of `init --from`, the operator has replaced the files.

@@ -9,6 +9,7 @@ import { encodeText, parseEnsembleConfig } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
 import { NodeFiles, runServer } from '@corral/server';
 import { digestId } from '../../nodes/acl-text.ts';
+import { plainServerEnv } from '../../installation/plain-server.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
@@ -45,6 +46,9 @@ const ownKeys =
 
 /** Runs until the server ends, and resolves to its exit code. */
 export async function start(pod: string, flags: StartFlags, globals: GlobalOptions, context: Context): Promise<number> {
+  // Drop the image's ZOO_* variables: given a zoo.cfg, the server would ignore each of them with a warning.
+  const own = Object.fromEntries(Object.entries(context.env).filter(([name]) => !name.startsWith('ZOO_')));
+  const env = await plainServerEnv(undefined, { env: own, cwd: process.cwd() });
   const statePort = statePortOf(context.env);
   const { argv, refresh, mounted, ...supervised } = prepare(pod, flags);
   const stop = new AbortController();
@@ -74,8 +78,6 @@ export async function start(pod: string, flags: StartFlags, globals: GlobalOptio
       lastProblem = message;
     }
   }, refreshMs);
-  // Drop the image's ZOO_* variables: given a zoo.cfg, the server would ignore each of them with a warning.
-  const env = Object.fromEntries(Object.entries(context.env).filter(([name]) => !name.startsWith('ZOO_')));
   return runServer(argv, env, stop.signal).finally(() => {
     clearInterval(timer);
     stop.abort();
