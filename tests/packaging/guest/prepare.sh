@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs in a chroot of a minimal Debian, and makes it bootable.
 set -eu
+[ "$0" = /opt/prepare.sh ] || { echo 'This script overwrites /etc, so only image.ts may run it.' >&2; exit 2; }
 export DEBIAN_FRONTEND=noninteractive
 printf '#!/bin/sh\nexit 101\n' > /usr/sbin/policy-rc.d
 chmod +x /usr/sbin/policy-rc.d
