@@ -1,4 +1,4 @@
-// What only `corral console` has: its token, read-only mode, contexts, chroot, rate limit and failures.
+// The features of `corral console`: its token, read-only mode, contexts, chroot, rate limit and failures.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// What the dialogs of export, import, copy, move and delete have in common.
+// The shared parts of the dialogs for export, import, copy, move and delete.
 
 import { formatCount } from '../../format.ts';
 import { t } from '../../strings/transfer.ts';

@@ -39,7 +39,7 @@ export interface TreeAccess extends Pick<Session, 'call' | 'send'> {
   readonly checkPermissions?: (plan: Plan) => Promise<void>;
 }
 
-/** What a caller may see of a replayed tree. */
+/** A caller's access to a replayed tree. */
 interface PastPolicy {
   readonly seesName: (path: string, when?: PastTree | number) => boolean;
   mayRead(path: string, past: PastTree, revision?: NodeState): boolean;
