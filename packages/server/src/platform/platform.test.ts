@@ -64,7 +64,7 @@ test.each([renameFile, renameFileSync])(
   async (rename) => {
     for (const name of ['old', 'new']) fs.writeFileSync(join(dir, name), name);
     const reader = fs.openSync(join(dir, 'old'), 'r');
-    await rename(join(dir, 'new'), join(dir, 'old'));
+    await Promise.resolve(rename(join(dir, 'new'), join(dir, 'old')));
     expect([reader, join(dir, 'old')].map((file) => fs.readFileSync(file, 'utf8'))).toEqual(['old', 'new']);
     fs.closeSync(reader);
     expect(fs.readdirSync(dir)).toEqual(['old']);
