@@ -181,6 +181,14 @@ const dialing = (look: (options: PeerNetworkOptions) => unknown) => (settings: F
   return look(memberParts(loaded, loaded.ensemble!, new Map(), new Security(loaded)).network);
 };
 
+const isRelayed = alone(async ({ port, server }) => {
+  const client = await WireClient.open(port);
+  const [{ link }] = server.host.engine.inspect().connections.values();
+  for (let reads = 0; reads < 300; reads++) await client.call('exists', { path: '/', watch: false });
+  client.socket.destroy();
+  return link.isRelayed === true;
+});
+
 export const processProofs: Proofs = {
   clientPort: proof(
     { [portA]: portA, [portB]: portB },
@@ -201,16 +209,9 @@ export const processProofs: Proofs = {
   tcpKeepAlive: proof({ true: true, false: false }, keepsAlive, asMember),
   maxClientCnxns: proof({ 2: 2, 0: 3 }, alone(admitted)),
   maxCnxns: proof({ 2: 2, 0: 3 }, alone(admitted)),
-  threads: proof(
-    { 0: false, 1: true },
-    alone(async ({ port, server }) => {
-      const client = await WireClient.open(port);
-      const [{ link }] = server.host.engine.inspect().connections.values();
-      for (let reads = 0; reads < 300; reads++) await client.call('exists', { path: '/', watch: false });
-      client.socket.destroy();
-      return link.isRelayed;
-    }),
-  ),
+  threads: proof({ 0: false, 1: true }, isRelayed),
+  // The last value stays in force for the other tests of this process.
+  nodeInternals: proof({ false: false, true: true }, isRelayed, { threads: 1 }),
   dataDir: proof(
     { 'DIR/a': 'a', 'DIR/b': 'b' },
     alone((_, dir) => readdirSync(dir).join()),
