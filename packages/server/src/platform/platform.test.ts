@@ -50,8 +50,10 @@ describe.each(['as it is', 'without /proc'])('this system %s', (variant) => {
   test.runIf(!isWindows() && fs.existsSync('/bin/ps'))('a process is described until it exits', async () => {
     const child = spawn('sleep', ['600']);
     onTestFinished(() => void child.kill());
-    const { words, startedAt } = describeProcess(child.pid!)!;
-    expect(words.slice(0, 2)).toEqual(['sleep', '600']);
+    // The command line is empty until exec has finished.
+    const words = () => describeProcess(child.pid!)?.words.slice(0, 2);
+    await expect.poll(words, { timeout: 60_000 }).toEqual(['sleep', '600']);
+    const { startedAt } = describeProcess(child.pid!)!;
     expect(Math.abs(Date.now() - startedAt)).toBeLessThan(600_000);
     child.kill();
     await once(child, 'exit');
