@@ -18,6 +18,7 @@ import { Security } from '../../../../packages/server/src/security/security.ts';
 import { startServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import { freePorts } from '../../../harness/ports.ts';
+import { until } from '../../../harness/wait.ts';
 import { WireClient } from '../wire.ts';
 import { inDirectory, laterChanges, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
@@ -86,13 +87,32 @@ async function write(port: number, count: number): Promise<void> {
   client.socket.destroy();
 }
 
-const writeSnapshots = (dir: string): Promise<unknown> => running({ snapCount: 4 }, ({ port }) => write(port, 80), dir);
+const writeSnapshots = (dir: string): Promise<unknown> =>
+  running(
+    {},
+    async ({ port, server }) => {
+      for (let at = 0; at < 8; at++) {
+        (await WireClient.open(port)).socket.destroy();
+        await server.host.storeSnapshot();
+      }
+    },
+    dir,
+  );
 
-/** The number of snapshots left once purging has settled. */
-async function snapshotsLeft(_: RunningServer, dir: string): Promise<string> {
+/** `seen` has the number of snapshots that the purge leaves. */
+const purgeProof = (seen: Record<string, number | 'all'>, besides?: FlatSettings) =>
+  proof(
+    seen,
+    (settings, value) => onFiles(writeSnapshots, (_, dir) => snapshotsLeft(dir, seen[value]))(settings),
+    besides,
+  );
+
+async function snapshotsLeft(dir: string, expected: number | 'all'): Promise<number | 'all'> {
   const count = (): number => filesIn(join(dir, 'data'), 'snapshot').length;
-  for (let before = Infinity; before !== count(); await sleep(500)) before = count();
-  return count() > 5 ? 'all' : String(count());
+  if (expected !== 'all') await until(() => count() <= expected);
+  // Time for the purge to delete too many.
+  await sleep(500);
+  return count() > 5 ? 'all' : count();
 }
 
 const hourly = { 'autopurge.purgeInterval': 1, 'history.retainHours': 1 };
@@ -226,10 +246,10 @@ export const processProofs: Proofs = {
     }),
   ),
   dataDirAutocreate: proof({ true: 'started', false: 'refused' }, alone(started)),
-  purgeIntervalHours: proof({ 1: '3', 0: 'all' }, onFiles(writeSnapshots, snapshotsLeft)),
-  historyRetainHours: proof({ 0: '3', 1: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
-  historyMaxSizeMb: proof({ 0: '3', 8: 'all' }, onFiles(writeSnapshots, snapshotsLeft), hourly),
-  snapRetainCount: proof({ 3: '3', 5: '5' }, onFiles(writeSnapshots, snapshotsLeft), { 'autopurge.purgeInterval': 1 }),
+  purgeIntervalHours: purgeProof({ 1: 3, 0: 'all' }),
+  historyRetainHours: purgeProof({ 0: 3, 1: 'all' }, hourly),
+  historyMaxSizeMb: purgeProof({ 0: 3, 8: 'all' }, hourly),
+  snapRetainCount: purgeProof({ 3: 3, 5: 5 }, { 'autopurge.purgeInterval': 1 }),
   preAllocSizeKb: proof(
     { 0: false, 1024: true },
     alone(async ({ port }, dir) => {
