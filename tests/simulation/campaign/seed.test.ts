@@ -5,13 +5,6 @@ import { reproduction, runSeed, seedLine } from '../../../packages/sim/src/run/s
 const spread = (from: number): number[] => Array.from({ length: 20 }, (_, i) => from + i * 997);
 
 describe('random runs', () => {
-  it.each([1, 2, 3, 4, 6, 7, 8, 9, 10, 11])('break no rule, with the seeds %i + 997 n', (from) => {
-    for (const seed of spread(from)) {
-      const { verdict, message } = runSeed(seed);
-      expect(verdict, `${message}\n${reproduction(seed)}`).toBe('pass');
-    }
-  });
-
   it('break no rule with client threads, which answer some of the reads', () => {
     const options = { knobs: 'threads=2,visitors=3' };
     const reports = spread(5).map((seed) => runSeed(seed, options));

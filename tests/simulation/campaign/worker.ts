@@ -1,5 +1,4 @@
-// A campaign worker: runs seed ranges or a scenario, or shrinks a failing run. It is copied into each mutant's
-// directory, so it may import nothing but the simulator.
+// A campaign worker: runs seed ranges or a scenario, or shrinks a failing run.
 
 import { crashPoints, reproduction, runScenario, runSeed, shrink, reportShrunk } from '@corral/sim';
 import type { Mark, SeedOptions } from '@corral/sim';

@@ -24,7 +24,7 @@ writeTable();
 
 async function record(name: string): Promise<void> {
   const { seed, mustBreak } = describeMutant(name);
-  const worker = new SeedWorker(lab.make(name));
+  const worker = new SeedWorker(await lab.make(name));
   const found =
     (await hunt(worker, mustBreak, seed, seed + 1)) ?? (await hunt(worker, mustBreak, 1, Number(values.seeds) + 1));
   await worker.close();

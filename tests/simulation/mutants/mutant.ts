@@ -1,15 +1,16 @@
 // A mutant: a temporary copy of the compiled simulator, with a known defect from a patch in packages/sim/mutants.
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, linkSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { build } from 'rolldown';
 import ts from 'typescript';
 import { messageOf } from '../../harness/errors.ts';
 import { program, root } from '../../harness/places.ts';
 
 const patches = join(root, 'packages/sim/mutants');
-const packages = ['protocol', 'core', 'sim'];
 const compilerOptions = {
   target: ts.ScriptTarget.ES2023,
   module: ts.ModuleKind.ESNext,
@@ -70,17 +71,23 @@ export const ruleOf = (message: string): string =>
 
 const filesOf = (text: string) => [...text.matchAll(/^--- a\/(\S+)/gm)].map(([, file]) => file);
 
-/** Makes mutants from the current build. */
+type Change = readonly [file: string, text: string];
+
+/** Makes mutants from the current build. Each is one file, because loading its modules would take longer than a run. */
 export class MutantLab {
-  // On the file system of the build, because unchanged files are hard links.
-  readonly #directory = mkdtempSync(join(root, 'dist', 'mutants-'));
+  readonly #directory = mkdtempSync(join(tmpdir(), 'corral-mutants-'));
+  readonly #entry: string;
+
+  constructor(entry = program('tests/simulation/campaign/worker.ts')) {
+    this.#entry = entry;
+  }
 
   /**
-   * Makes a mutant and returns the module with which its workers begin.
+   * Makes a mutant and returns its file.
    *
    * @throws Error when the patch does not apply to the sources any more.
    */
-  make(...names: readonly string[]): string {
+  async make(...names: readonly string[]): Promise<string> {
     const name = names.join('+');
     const directory = join(this.#directory, name);
     const sources = join(directory, 'sources');
@@ -100,54 +107,55 @@ export class MutantLab {
   }
 
   /** Builds a mutant in which `file` has the content `text`. Replaces a mutant of the same name. */
-  makeWith(name: string, file: string, text: string): string {
+  makeWith(name: string, file: string, text: string): Promise<string> {
     return this.#build(join(this.#directory, name), [[file, text]]);
   }
 
-  #build(directory: string, changed: readonly (readonly [file: string, text: string])[]): string {
-    rmSync(directory, { recursive: true, force: true });
-    for (const name of packages) {
-      const dist = join(root, 'packages', name, 'dist');
-      for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
-        if (!file.endsWith('.js')) continue;
-        mkdirSync(dirname(this.#target(directory, name, file)), { recursive: true });
-        linkSync(join(dist, file), this.#target(directory, name, file));
-      }
-      writeFileSync(this.#target(directory, name, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
-    }
-    cpSync(program('tests/simulation/campaign/worker.ts'), join(directory, 'worker.mjs'));
-    for (const [file, text] of changed) {
-      const [, packageName, , ...path] = file.split('/');
-      compile(text, this.#target(directory, packageName, join(...path)));
-    }
-    return join(directory, 'worker.mjs');
+  async #build(directory: string, changes: readonly Change[]): Promise<string> {
+    const compiled = new Map(
+      changes.map(([source, text]) => [
+        compiledFileOf(source),
+        ts.transpileModule(text, { compilerOptions }).outputText,
+      ]),
+    );
+    const file = join(directory, 'mutant.mjs');
+    await build({
+      input: this.#entry,
+      platform: 'node',
+      tsconfig: false,
+      treeshake: false,
+      checks: { bundlerTimings: false },
+      plugins: [
+        {
+          name: 'mutant',
+          load: {
+            filter: { id: [...compiled.keys()].map((id) => `**/${basename(id)}`) },
+            handler: (id) => compiled.get(id),
+          },
+        },
+      ],
+      output: { file, comments: false },
+    });
+    return file;
   }
 
   /** Removes all mutants. */
   close(): void {
     rmSync(this.#directory, { recursive: true, force: true });
   }
-
-  #target(directory: string, packageName: string, file: string): string {
-    return join(directory, 'node_modules/@corral', packageName, file.replace(/\.ts$/, '.js'));
-  }
 }
+
+const compiledFileOf = (source: string): string => join(root, source.replace('/src/', '/dist/').replace(/ts$/, 'js'));
 
 /**
  * The module `@corral/sim` with these patches applied.
  * @public `corral sim --defect` imports it by path.
  */
 export async function loadMutant(names: readonly string[]): Promise<unknown> {
-  const lab = new MutantLab();
+  const lab = new MutantLab(compiledFileOf('packages/sim/src/index.ts'));
   try {
-    return await import(new URL('node_modules/@corral/sim/index.js', pathToFileURL(lab.make(...names))).href);
+    return await import(pathToFileURL(await lab.make(...names)).href);
   } finally {
     lab.close();
   }
-}
-
-function compile(source: string, target: string): void {
-  // A write through the hard link would change the real build.
-  rmSync(target);
-  writeFileSync(target, ts.transpileModule(source, { compilerOptions }).outputText);
 }

@@ -13,8 +13,8 @@ afterAll(async () => {
   lab.close();
 });
 
-function workerOf(name: string): SeedWorker {
-  const worker = new SeedWorker(lab.make(name));
+async function workerOf(name: string): Promise<SeedWorker> {
+  const worker = new SeedWorker(await lab.make(name));
   onTestFinished(async () => void (await worker.close()));
   return worker;
 }
@@ -24,7 +24,7 @@ test.each(mutantNames().map(describeMutant))('$name breaks $rule', async (mutant
   expect(`${mutant.area}: ${mutant.meaning}`).toMatch(/^[a-z ]+: ./);
   expect(readFileSync(asset('docs/simulation-mutants.md'), 'utf8')).toContain(`| \`${name}\``);
   expect(rule).toContain(mutant.mustBreak);
-  const worker = workerOf(name);
+  const worker = await workerOf(name);
   const run = { from: seed, to: seed + 1 };
   const broken = (await worker.run(run)).found.map(({ message }) => ruleOf(message));
   expect(broken, `seed ${seed}; if the random runs have changed: npm run sim:mutants`).toEqual([rule]);
@@ -38,7 +38,7 @@ test.each(mutantNames().map(describeMutant))('$name breaks $rule', async (mutant
 test.each(['early-ack', 'read-before-write', 'events-to-strangers'])(
   'a run with %s shrinks to a few lines',
   async (name) => {
-    const worker = workerOf(name);
+    const worker = await workerOf(name);
     const { seed } = describeMutant(name);
     const { found } = await worker.run({ from: seed, to: seed + 1 });
     const { shrunk, failure } = await worker.shrink(seed);

@@ -94,7 +94,7 @@ async function failsTests({ file, source, change }: Defect): Promise<boolean> {
 
 /** Whether a random run breaks a rule with the change. */
 async function failsRuns(lab: MutantLab, { file, source, change }: Defect): Promise<boolean> {
-  const worker = new SeedWorker(lab.makeWith('defect', `packages/core/src/${file}`, applied(source, change)));
+  const worker = new SeedWorker(await lab.makeWith('defect', `packages/core/src/${file}`, applied(source, change)));
   const runs = worker.run({ from: 1, to: Number(values.runs) + 1, stopsAtFirst: true }).then(
     ({ found }) => found.length > 0,
     // It could not even be loaded, or ran out of memory.
