@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs';
 
-const builds = ['../packages/cli/dist/main.js', '../dist/built-only-with-install-scripts-enabled/dist/main.js'];
+const builds = ['../packages/cli/dist/bundle/main.js', '../dist/built-only-with-install-scripts-enabled/dist/main.js'];
 const main = builds.map((path) => new URL(path, import.meta.url)).find(existsSync);
 if (main === undefined) {
   console.error(

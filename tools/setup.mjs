@@ -44,7 +44,7 @@ builds.push([at('tools', 'build-console.mjs'), ...process.argv.slice(2)]);
 // Each reads only sources, so they run in parallel.
 const results = await Promise.all(builds.map((args) => succeeds(process.execPath, args)));
 if (results.includes(false)) fail('Compiling failed');
-if (!(await succeeds(process.execPath, [at('tools', 'build-commonjs.mjs')]))) fail('Bundling as CommonJS failed');
+if (!(await succeeds(process.execPath, [at('tools', 'build-bundles.mjs')]))) fail('Bundling failed');
 
 /** @param {string} command @param {string[]} args @returns {Promise<boolean>} */
 function succeeds(command, args) {

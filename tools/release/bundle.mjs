@@ -1,10 +1,10 @@
 // Bundles the compiled modules of a package, because Node takes longer to resolve and load a module than to run it.
 // Libraries stay external, so that users get their fixes. The code is not minified, so stack traces need no source maps.
 
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { rolldown } from 'rolldown';
-import { fileOf, hasCommonJs, inWorkspace, isInside, root, workspaceManifest } from './packages.mjs';
+import { fileOf, hasCommonJs, inWorkspace, isInside, packageOf, root, workspaceManifest } from './packages.mjs';
 
 const consoleFiles = inWorkspace('console', 'dist', 'ui');
 const worker = inWorkspace('server', 'dist', 'threads', 'worker.js');
@@ -94,17 +94,19 @@ const eitherFormat = (name) => `try {
  * @property {string} dir
  * @property {'esm' | 'cjs'} format
  * @property {boolean | undefined} sharesClient
+ * @property {Record<string, boolean>} [bundled] Exceptions to `isInside`, by package.
  * @property {(code: string, path: string) => string} transform Applies to the modules of the workspaces.
  */
 
 /** Writes one bundle, and returns its external imports. @param {Record<string, string>} input @param {Target} target */
-async function writeChunks(input, { dir, format, sharesClient, transform }) {
+async function writeChunks(input, { dir, format, sharesClient, bundled, transform }) {
   const build = await rolldown({
     input,
     // For Node, the bundler translates `import.meta.url` to CommonJS.
     platform: format === 'cjs' ? 'node' : 'neutral',
     tsconfig: false,
-    external: (specifier) => specifier !== 'node:sea' && !isInside({ sharesClient }, specifier),
+    external: (specifier) =>
+      specifier !== 'node:sea' && !(bundled?.[packageOf(specifier)] ?? isInside({ sharesClient }, specifier)),
     checks: { bundlerTimings: false },
     plugins: [
       {
@@ -122,13 +124,16 @@ async function writeChunks(input, { dir, format, sharesClient, transform }) {
     .filter((name) => !output.some(({ fileName }) => fileName === name));
 }
 
-/** Writes CommonJS that opens its other files in the workspaces. @param {import('./packages.mjs').Published} row @param {string} dir */
+/** Writes a bundle that opens its other files in the workspaces. @param {import('./packages.mjs').Published} row @param {string} dir */
 export async function bundleInClone(row, dir) {
   /** @param {string} file */
   const addressOf = (file) => relative(dir, file).replaceAll(sep, '/') + (file === consoleFiles ? '/' : '');
-  await writeChunks(commonJsInputOf(row), {
+  const { main } = inputOf(row);
+  await writeChunks(main ? { main } : commonJsInputOf(row), {
     dir,
-    format: 'cjs',
+    format: main ? 'esm' : 'cjs',
+    // `corral sim` must run a patched core as soon as it is compiled. Zod has nearly a hundred modules.
+    bundled: main ? { '@corral/sim': false, zod: true } : {},
     sharesClient: row.sharesClient,
     transform: (code, path) => readdressed(code, path, addressOf),
   });
@@ -175,6 +180,13 @@ export async function bundle({ input, commonJs, sharesClient }, version, folder)
   if (files.has(kerberosHelper)) await write({ 'kerberos-helper': kerberosHelper });
   if (files.has(consoleFiles))
     cpSync(consoleFiles, join(folder, 'console'), { recursive: true, filter: (path) => basename(path) !== '.vite' });
-  if ('main' in input) cpSync(inWorkspace('cli', 'bin'), join(folder, 'bin'), { recursive: true });
+  if ('main' in input) writeCommands(join(folder, 'bin'));
   return facts;
+}
+
+/** In a package, dist itself is the bundle. @param {string} dir */
+function writeCommands(dir) {
+  cpSync(inWorkspace('cli', 'bin'), dir, { recursive: true });
+  for (const file of readdirSync(dir).map((name) => join(dir, name)))
+    writeFileSync(file, readFileSync(file, 'utf8').replace('dist/bundle/', 'dist/'));
 }

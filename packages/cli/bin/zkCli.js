@@ -1,3 +1,3 @@
 #!/usr/bin/env node
 // The name of this file selects the command. On Windows and with pnpm, no link provides that name.
-import '../dist/main.js';
+import '../dist/bundle/main.js';

@@ -202,6 +202,7 @@ export async function buildApp(
     requestTimeout: limits.requestMsMax,
     keepAliveTimeout: limits.keepAliveMs,
     forceCloseConnections: true,
+    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
     ...(badAddress && {
       frameworkErrors: (_error: Error, _request: unknown, reply: FastifyReply) => badAddress(reply),
     }),
@@ -375,4 +376,9 @@ function sendFields(reply: FastifyReply, command: string, fields: Fields, error:
   const isLong = Object.values(fields).some((value) => value instanceof LongMap);
   const text = isLong ? Readable.from(inSteps(jsonPieces(body)), { objectMode: false }) : renderJson(body);
   return reply.type('application/json; charset=utf-8').send(text);
+}
+
+/** Replaces Fastify's schema compilers, which would load some 250 modules at every start. */
+function noSchemas(): never {
+  throw new Error('routes must not have Fastify schemas: the handlers validate their input');
 }

@@ -1,4 +1,5 @@
-// Bundles the compiled libraries of a clone as CommonJS, for a project that links to them and tests with Jest.
+// Bundles the compiled code of a clone: the command, so that it starts quickly, and the libraries as CommonJS, for a
+// project that links to them and tests with Jest.
 
 import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { inWorkspace, published, workspaceManifest } from './release/packages.mjs';
@@ -9,8 +10,10 @@ const modified = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ??
 const workspaces = readdirSync(inWorkspace('')).filter((name) => !name.includes('.'));
 const compiled = Math.max(...workspaces.map((name) => modified(inWorkspace(name, 'dist', '.tsbuildinfo'))));
 
-for (const row of published.filter(({ name }) => workspaceManifest(name).exports['.'].require)) {
-  const dir = inWorkspace(row.name, 'dist', 'commonjs');
+for (const row of published) {
+  const { bin, exports } = workspaceManifest(row.name);
+  if (!bin && !exports['.'].require) continue;
+  const dir = inWorkspace(row.name, 'dist', bin ? 'bundle' : 'commonjs');
   const stamp = `${dir}/.complete`;
   if (modified(stamp) > compiled) continue;
   const { bundleInClone } = await import('./release/bundle.mjs');
