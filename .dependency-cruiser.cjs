@@ -35,7 +35,7 @@ const layers = {
   'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
   'core/src/pipeline': 'keeper-format connection context requests writes keeper clients',
   'server/src': `platform checksums text.ts admin-client util logging config cluster security storage data-tools history net threads host
-    metrics tracing sessions status backfill four-letter http config-tools embedded.ts lifecycle`,
+    metrics load tracing sessions status backfill four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',
   'server/src/http/api': 'common web session context tree operations subtrees changes events handlers',
   'client/src': 'lib data sasl transport calls tracing session connection watches operations changes api',
@@ -44,7 +44,7 @@ const layers = {
   'shell/src': 'text export session commands interpreter',
   'cli/src': 'lib installation diagram connection nodes admin-client ensemble transfer commands',
   'console/src': `preferences.ts router.ts paths.ts format.ts strings ui api clients recipes tree services search space
-    sessions watches log overview storage cluster access settings shell explorer help pages.ts frame`,
+    sessions load watches log overview storage cluster access settings shell explorer help pages.ts frame`,
   'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults
     procedures run wire scenario lab`,
 };

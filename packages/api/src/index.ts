@@ -19,6 +19,8 @@ export type { Child, Match } from './routes/tree.ts';
 export { streamEvents, topics } from './topics.ts';
 export type { EventData, EventName, Topic, TopicName, TopicText } from './topics.ts';
 export type { AclEntry, Encoding, Identity, Node, NodeAcl, Stat } from './values.ts';
+export { addRates, loadMeasure, loadOf, loadRowsMax, loadView, mergeLoad, noRates, rankedBy } from './load.ts';
+export type { LoadMeasure, LoadPlace, LoadRates, LoadReport, LoadView } from './load.ts';
 export { onOwnClock, sessionView } from './autopsy.ts';
 export type { Outage, SessionEnd, SessionSummary, SessionView, Visit } from './autopsy.ts';
 export { durationText, endOf, serverText, verdictOf } from './verdict.ts';

@@ -8,6 +8,7 @@ import { dataRoutes } from './routes/data.ts';
 import { ensembleRoutes } from './routes/ensemble.ts';
 import { eventRoutes } from './routes/events.ts';
 import { historyRoutes } from './routes/history.ts';
+import { loadRoutes } from './routes/load.ts';
 import { loginRoutes } from './routes/login.ts';
 import { metaRoutes } from './routes/meta.ts';
 import { pastRoutes } from './routes/past.ts';
@@ -29,6 +30,7 @@ export const routes = {
   ...changeRoutes,
   ...metaRoutes,
   ...sessionRoutes,
+  ...loadRoutes,
   ...settingRoutes,
 } as const satisfies RouteTable;
 

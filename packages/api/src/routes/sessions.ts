@@ -8,7 +8,7 @@ import { verdict } from '../verdict.ts';
 
 const params = z.strictObject({ id: sessionId });
 
-const unheard = z.object({
+export const unheard = z.object({
   server: z.int(),
   url: z.string().nullable().describe('The AdminServer URL of the member, if `console.members` names it'),
   reason: z.string(),

@@ -4,6 +4,7 @@
 import type { Acl, JuteReader, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { Txn, TxnHeader } from '../log/txn.ts';
+import type { ReadView } from '../tree/read-view.ts';
 import type { Spread } from './stats.ts';
 
 export interface AuditEvent {
@@ -164,6 +165,10 @@ export interface Probe {
   applied?(by: 'leader' | 'learner', ms: number, zxid: Zxid): void;
   /** A change to the tree has triggered `watches` watches with the event type `type`. */
   fired?(type: number, watches: number): void;
+  /** A watch event for `path` was written to a connection. */
+  notified?(connection: Caller, path: string): void;
+  /** A node was created (`nodes` is 1), was set (0) or is about to be deleted (-1). `bytes` is the change in data size. */
+  changed?(tree: ReadView, node: number, nodes: number, bytes: number, header: TxnHeader): void;
   /** A server has acknowledged a batch, `ms` after its proposal. */
   accepted?(sid: number, ms: number, last: Zxid): void;
   /** A batch was committed, `ms` after its proposal. */

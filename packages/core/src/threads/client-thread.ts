@@ -24,6 +24,8 @@ export interface ClientThreadParts {
   readonly tickMs: number;
   /** Hash seed of the reply cache. */
   readonly seed: number;
+  /** Observes a read that was served from the cache. Its opcode is at `at`. */
+  readonly served?: (serial: number, bytes: Uint8Array, at: number, replyBytes: number) => void;
 }
 
 /** The state that a client thread keeps for one connection. */
@@ -177,6 +179,7 @@ export class ClientThread {
         break;
       }
       this.#reply(client, intAt(bytes, at + 4), operation, body);
+      this.#parts.served?.(client.serial, bytes, at + 8, body.length);
       client.bytesReceived += next - at;
       sent += body.length;
       at = next;

@@ -111,7 +111,7 @@ export const askCommand: <Name extends AdminCommandName>(
 
 /** Sends a command by any name, such as its four-letter alias. Never rejects. */
 export async function askByWord(
-  endpoint: Port,
+  endpoint: AdminPort,
   command: string,
   timeoutMs: number,
   init: RequestInit = {},
@@ -146,10 +146,12 @@ export async function readAnswer(response: Response): Promise<Answer> {
   throw new Error('not a ZooKeeper AdminServer');
 }
 
+const stringOrLong = /"[^"\\]*(?:\\.[^"\\]*)*"?|(?<=[:[,]\s*)-?\d{16,19}(?=\s*[,\]}])/g;
+
 /** Parses long integers as strings, because session ids would lose precision as numbers. */
 function parseAnswer(text: string): unknown {
   try {
-    return JSON.parse(text.replace(/(?<=[:[,]\s*)(-?\d{16,19})(?=\s*[,\]}])/g, '"$1"'));
+    return JSON.parse(text.replace(stringOrLong, (found) => (found.startsWith('"') ? found : `"${found}"`)));
   } catch {
     return null;
   }

@@ -52,6 +52,8 @@ async function bodyOf(response: IncomingMessage, bytesMax: number): Promise<unkn
   if (statusCode === 401 || statusCode === 403)
     throw new Error('the member refuses this server; all members need HTTPS and the same console.token');
   if (statusCode === 400) throw new Error('the member responded with status 400; does it run an older release?');
+  if (statusCode === 404)
+    throw new Error('the member responded with status 404; is its console on, or does it run an older release?');
   if (statusCode !== 200) throw new Error(`the member responded with status ${statusCode}; is its console on?`);
   let body = Buffer.alloc(0);
   for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -19,6 +19,7 @@ import { handshakeReporter } from '../logging/core-notes.ts';
 import { clientsMax } from '../metrics/process-gauges.ts';
 import { identitiesOf } from '../security/x509.ts';
 import { ClientThreads } from '../threads/client-threads.ts';
+import type { ThreadOptions } from '../threads/client-threads.ts';
 
 interface Server {
   readonly config: Config;
@@ -35,7 +36,7 @@ export function clientThreads(
   config: Config,
   tls: Tls | undefined,
   logger: Logger,
-  failed: (reason: string) => void,
+  hooks: Pick<ThreadOptions, 'failed' | 'sampled'>,
 ): ClientThreads | undefined {
   if (config.threads === 0) return undefined;
   // Client threads pass sockets by file descriptor. Windows exposes none, and a server inside a worker would close
@@ -47,7 +48,7 @@ export function clientThreads(
     logger.warn({ key: 'threads', reason }, 'setting ignored');
     return undefined;
   }
-  return new ClientThreads({ count: config.threads, tickMs: config.tickTimeMs, tls, failed });
+  return new ClientThreads({ count: config.threads, tickMs: config.tickTimeMs, tls, ...hooks });
 }
 
 export function clientPort(

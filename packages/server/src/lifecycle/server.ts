@@ -39,8 +39,9 @@ import { startIndexing } from '../status/log-indexing.ts';
 import { Autopurge } from '../storage/autopurge.ts';
 import { makeRoom } from '../storage/make-room.ts';
 import { guardFiles } from '../storage/deleted-files.ts';
-import { NodeStorage } from '../storage/node-storage.ts';
+import { storageParts } from './storage-parts.ts';
 import { promised } from '../storage/task.ts';
+import { LoadMeter } from '../load/load-meter.ts';
 import { Telemetry } from '../tracing/telemetry.ts';
 import type { ClientThreads } from '../threads/client-threads.ts';
 import { refusalProbe } from '../logging/refusal-log.ts';
@@ -153,7 +154,9 @@ export class CorralServer {
     const history = (this.#history = historyOf(this, () => this.#listener));
     const backfill = (this.#backfill = new Backfill(this, logger));
     const labels = (this.#labels = labelsOf(this, history, logger));
-    const threads = (this.#threads = clientThreads(config, security.clientTls, logger, (why) => this.#halt(why)));
+    const load = new LoadMeter(metrics, () => this.host.engine.inspect());
+    const hooks = { failed: (why: string) => this.#halt(why), sampled: load.cachedRead.bind(load) };
+    const threads = (this.#threads = clientThreads(config, security.clientTls, logger, hooks));
     const parts: HostParts = {
       options,
       member: membership && {
@@ -166,7 +169,7 @@ export class CorralServer {
         sessions: history,
         labels: backfill.sharing(labels),
         ...requestProbe(metrics),
-        ...telemetry.probe,
+        ...load.sharing(telemetry.probe),
         ...(audit && { audited: audit.record }),
         ...refusalProbe(logger, options.frameBytesMax),
         ...(membership && memberProbe(metrics, options.serverId)),
@@ -175,14 +178,14 @@ export class CorralServer {
         threads?.hub.stepped(this.host.engine.cacheSource, options.outputTotalBytesMax);
         telemetry.stepped(began);
       },
-      halted: (reason) => this.#halt(reason),
+      halted: hooks.failed,
       ...timingParts(this, metrics),
     };
     const host = (this.host = new EngineHost(parts, restored));
     security.clientLogins.answer = (request, step) => this.host.step({ kind: 'saslAnswered', request, step });
     this.#listener = clientPort(this, threads, security.clientTls, logger);
     const disk = (this.#autopurge = new Autopurge({ settings, host, logger, labels, backfill }, loaded.usage));
-    const sources = { settings, history, labels, metrics, host, listener: this.#listener, security, audit, disk };
+    const sources = { settings, history, labels, metrics, host, listener: this.#listener, security, audit, disk, load };
     this.facts = new HostStatus(loaded, sources, (snapshot) => this.#restore(snapshot));
     this.facts.restored(restored.result, restoredMs);
     applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
@@ -371,25 +374,6 @@ const timingParts = (
   appended: (ms) => server.facts.log.appended(ms),
   snapshotWritten: (ms) => metrics.summary('snapshottime').record(ms),
 });
-
-function storageParts(
-  settings: LiveSettings,
-  logger: Logger,
-  onSync: (ms: number) => void,
-): Pick<HostParts, 'storage' | 'dirs' | 'compression'> {
-  const { config } = settings;
-  const storage = new NodeStorage({
-    dir: dataDirs(config).logDir,
-    forceSync: config.forceSync,
-    preallocBytes: config.preAllocSizeKb * 1024,
-    warn: (message) => logger.warn({}, message),
-    get syncWarningMs() {
-      return settings.config.fsyncWarningThresholdMs;
-    },
-    onSync,
-  });
-  return { storage, dirs: dataDirs(config), compression: config.snapshotCompression === 'GZ' ? 'gz' : 'none' };
-}
 
 function adviceFor(reason: string): string {
   if (/ENOSPC|EDQUOT/.test(reason)) return '; free some space and start again, everything acknowledged is on the disk';

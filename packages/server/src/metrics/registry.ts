@@ -134,7 +134,7 @@ export class Summary {
 
 /** Maximum keys per metric. Further keys count as `other`, so that clients cannot force a counter per path. */
 const keysPerSetMax = 1000;
-const overflowKey = 'other';
+export const overflowKey = 'other';
 
 /** Metrics with the same name and different keys. */
 export class MetricSet<M> {
@@ -143,10 +143,10 @@ export class MetricSet<M> {
   constructor(make: () => M) {
     this.#make = make;
   }
-  of(key: string): M {
+  of(key: string, keysMax = keysPerSetMax): M {
     const known = this.#members.get(key);
     if (known !== undefined) return known;
-    if (this.#members.size >= keysPerSetMax && key !== overflowKey) return this.of(overflowKey);
+    if (this.#members.size >= keysMax && key !== overflowKey) return this.of(overflowKey);
     const made = this.#make();
     this.#members.set(key, made);
     return made;

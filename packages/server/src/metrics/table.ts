@@ -205,8 +205,8 @@ export const summaries = {
 } as const;
 
 export const summarySets = {
-  write_per_namespace: 'Not collected, because it would slow down every request: never shown.',
-  read_per_namespace: 'Not collected, because it would slow down every request: never shown.',
+  write_per_namespace: 'Bytes of path and data per create, setData and delete, by top-level node. Sampled.',
+  read_per_namespace: 'Bytes of path, result and Stat per getData, getChildren and exists, by top-level node. Sampled.',
   learner_handler_qp_size: 'Bytes queued for a learner, sampled on each ping.',
 } as const;
 

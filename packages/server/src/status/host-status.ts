@@ -57,6 +57,7 @@ const restMs = 1000;
 interface StatusSources {
   readonly history: SessionHistory;
   readonly labels: ServerStatus['labels'];
+  readonly load: ServerStatus['load'];
   readonly settings: LiveSettings;
   readonly metrics: Metrics;
   readonly host: EngineHost;
@@ -73,6 +74,7 @@ export class HostStatus implements ServerStatus {
   readonly shedConnections = (percentage: number) => shedConnections(this.#host, this.#listener, percentage);
   readonly initialConfiguration: string;
   readonly labels: ServerStatus['labels'];
+  readonly load: ServerStatus['load'];
   readonly version = compatibleVersion;
   readonly metrics: Metrics;
   readonly disk: StatusSources['disk'];
@@ -88,14 +90,14 @@ export class HostStatus implements ServerStatus {
   #servingSince = 0;
   #traceMask = 306n;
   #words = 0;
-  readonly #restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>;
+  readonly restore: ServerStatus['restore'];
   /** `restore` replaces the tree with a snapshot and resolves to its new zxid. */
   constructor(
     loaded: LoadedConfig,
-    { settings, history, labels, metrics, host, listener, security, audit, disk }: StatusSources,
+    { settings, history, labels, metrics, host, listener, security, audit, disk, load }: StatusSources,
     restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
   ) {
-    this.#restore = restore;
+    this.restore = async (snapshot) => ({ lastZxid: await restore(snapshot) });
     this.settings = settings;
     this.sessions = new SessionReports(history, (input) => host.step(input), labels);
     this.initialConfiguration = loaded.initialText;
@@ -105,6 +107,7 @@ export class HostStatus implements ServerStatus {
     this.security = security;
     this.#audit = audit;
     this.disk = disk;
+    this.load = load;
     this.metrics = metrics;
     this.log = new TxnLogMetrics(metrics, host, () => settings.config.fsyncWarningThresholdMs);
   }
@@ -360,10 +363,6 @@ export class HostStatus implements ServerStatus {
 
   takeSnapshot(): Promise<TakenSnapshot> {
     return takeSnapshotFile(this.#host);
-  }
-
-  async restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }> {
-    return { lastZxid: await this.#restore(snapshot) };
   }
 }
 

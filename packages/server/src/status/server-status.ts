@@ -7,6 +7,7 @@ import type { Security } from '../security/security.ts';
 import type { Gap } from '../history/continuity.ts';
 import type { Selection } from '../storage/path-filter.ts';
 import type { LiveSettings } from '../config/live.ts';
+import type { LoadMeter } from '../load/load-meter.ts';
 import type { SessionReports } from '../sessions/reports.ts';
 import type { SessionLabels } from '../sessions/labels.ts';
 import type { LoginThrottle } from '../security/login-throttle.ts';
@@ -215,6 +216,7 @@ export interface ServerStatus extends MetricsSource {
    * ACL of the root node; and, with the scheme ip, callers on this machine if it gives ALL to everyone.
    */
   authorize(credential: Credential): Authorization;
+  readonly load: Pick<LoadMeter, 'recent' | 'growth'>;
   readonly guesses: LoginThrottle;
   hasAccessRules(): boolean;
   takeSnapshot(): Promise<TakenSnapshot>;

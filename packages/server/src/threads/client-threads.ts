@@ -16,7 +16,7 @@ import { NothingSent } from '../net/tls.ts';
 import type { TlsMode } from '../net/tls.ts';
 import type { Tls } from '../security/tls-context.ts';
 import { Descriptors, takeHandle } from './descriptors.ts';
-import type { Outcome, ThreadData, ToMain, ToThread } from './messages.ts';
+import type { Outcome, SampledRead, ThreadData, ToMain, ToThread } from './messages.ts';
 import { readStreak, streakMin } from './read-streak.ts';
 import { RemoteClient } from './remote-client.ts';
 import { Transit } from './transit.ts';
@@ -27,6 +27,7 @@ export interface ThreadOptions {
   readonly tls: Tls | undefined;
   /** A thread crashed. This is fatal, because it is unknown which replies it has sent. */
   readonly failed: (reason: string) => void;
+  readonly sampled: (connection: number, read: SampledRead) => void;
 }
 
 // Path of the worker script. Always the compiled file, because a worker has no TypeScript loader.
@@ -47,12 +48,14 @@ class Thread {
   readonly exited: Promise<unknown>;
   /** The close callback of each open socket, by serial number. */
   readonly sockets = new Map<number, () => void>();
+  /** The core's connection ids, by serial number. */
+  readonly ids = new Map<number, number>();
   readonly handshakes = new Map<number, (outcome: Outcome) => void>();
   /** The TLS context last sent to this thread. */
   context: SecureContext | undefined;
   readonly #worker: Worker;
 
-  constructor(hub: ThreadHub, shared: Omit<ThreadData, 'transit'>, failed: ThreadOptions['failed']) {
+  constructor(hub: ThreadHub, shared: Omit<ThreadData, 'transit'>, { failed, sampled }: ThreadOptions) {
     const transit = new Transit();
     const worker = (this.#worker = startWorker({ ...shared, transit: transit.memory }));
     this.channel = hub.connect({
@@ -68,6 +71,8 @@ class Thread {
       worker.on('message', (message: ToMain) => {
         if (message instanceof Uint8Array) this.channel.read(message);
         else if (message.kind === 'ready') resolve();
+        else if (message.kind === 'sampled')
+          for (const read of message.reads) sampled(this.ids.get(read.serial) ?? -1, read);
         else this.handshakes.get(message.serial)!(message);
       });
     });
@@ -82,6 +87,7 @@ class Thread {
   closed(serial: number): void {
     this.sockets.get(serial)?.();
     this.sockets.delete(serial);
+    this.ids.delete(serial);
   }
 }
 
@@ -100,10 +106,10 @@ export class ClientThreads implements Sockets {
   }
 
   async start(): Promise<void> {
-    const { count, tickMs, failed } = this.#options;
+    const { count, tickMs } = this.#options;
     this.#threads = Array.from(
       { length: count },
-      () => new Thread(this.hub, { versions: this.#versions, tickMs }, failed),
+      () => new Thread(this.hub, { versions: this.#versions, tickMs }, this.#options),
     );
     await Promise.all(this.#threads.map(({ ready }) => ready));
   }
@@ -160,14 +166,16 @@ export class ClientThreads implements Sockets {
     thread.sockets.set(serial, closed);
     if (tlsMode !== 'plain') this.#shareKeys(thread);
     thread.post({ kind: 'take', serial, fd, tlsMode });
-    const open = (id: number, events: ClientEvents): RemoteClient =>
-      new RemoteClient(remote, (all) => thread.channel.open(id, serial, all), {
+    const open = (id: number, events: ClientEvents): RemoteClient => {
+      thread.ids.set(serial, id);
+      return new RemoteClient(remote, (all) => thread.channel.open(id, serial, all), {
         ...events,
         closed: (wasCutOff) => {
           thread.closed(serial);
           events.closed(wasCutOff);
         },
       });
+    };
     return { thread, serial, open };
   }
 

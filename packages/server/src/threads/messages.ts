@@ -24,7 +24,19 @@ export type ToThread =
     }
   | { readonly kind: 'stop' };
 
-export type ToMain = Uint8Array | { readonly kind: 'ready' } | Outcome;
+/** A cached read that stands for `weight` reads. */
+export interface SampledRead {
+  readonly serial: number;
+  readonly opcode: number;
+  readonly path: string;
+  readonly weight: number;
+}
+
+export type ToMain =
+  | Uint8Array
+  | { readonly kind: 'sampled'; readonly reads: readonly SampledRead[] }
+  | { readonly kind: 'ready' }
+  | Outcome;
 
 export type Outcome =
   | { readonly kind: 'opened'; readonly serial: number; readonly tlsInfo: TlsInfo }

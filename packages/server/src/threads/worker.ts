@@ -18,6 +18,7 @@ import { NothingSent, acceptTls } from '../net/tls.ts';
 import type { TlsMode } from '../net/tls.ts';
 import type { Tls } from '../security/tls-context.ts';
 import type { ThreadData, ToMain, ToThread } from './messages.ts';
+import { SampledReads } from './sampled-reads.ts';
 import { Transit } from './transit.ts';
 
 // Client threads are started only if internals are on.
@@ -27,6 +28,7 @@ const port = parentPort!;
 const { versions, tickMs, transit: transitMemory } = workerData as ThreadData;
 const transit = new Transit(transitMemory);
 const post = (message: ToMain): void => port.postMessage(message);
+const sampled = new SampledReads(post);
 const thread = new ClientThread({
   post: {
     send: (batch) => port.postMessage(batch, [batch.buffer as ArrayBuffer]),
@@ -37,6 +39,7 @@ const thread = new ClientThread({
   after: (ms, task) => void setTimeout(task, ms).unref(),
   tickMs,
   seed: randomInt(2 ** 31),
+  served: sampled.served,
 });
 const readBuffer = new Uint8Array(readBufferBytes);
 const pacer = new Pacer();
@@ -55,6 +58,7 @@ function serve(serial: number, read: (received: Received) => Socket): void {
   socket.on('end', () => thread.ended(client));
   socket.on('close', () => {
     sockets.delete(serial);
+    sampled.flush();
     thread.closed(client);
   });
   socket.resume();

@@ -3,8 +3,9 @@
 
 import { performance } from 'node:perf_hooks';
 import type { AnsweredRead, AppliedWrite, Caller, Probe } from '@corral/core';
-import { decodeText, opName, opcodes, ops, records } from '@corral/protocol';
+import { opName, opcodes } from '@corral/protocol';
 import type { SpanIds } from '@corral/protocol';
+import { keptPath, pathOfRead } from '../load/request-paths.ts';
 import type { Histogram } from '../metrics/histogram.ts';
 import type { MetricSet, Summary } from '../metrics/registry.ts';
 import type { Finished, Reason, ReplicationHistory } from './finished.ts';
@@ -63,7 +64,6 @@ interface Sample {
 
 /** Work units (about 0.2 ms) from which a read may be slow, so that its path is decoded for the slow-request log. */
 const costlyUnits = 10_000;
-const pathLengthMax = 256;
 
 export class RequestMeter {
   readonly #parts: MeterParts;
@@ -129,7 +129,8 @@ export class RequestMeter {
     const note = (this.#lastRead = new Note(opcode, caller, xid, sample, context));
     note.code = code;
     note.waited = waited;
-    if (needsPath) note.path = pathOfRead(read, bodyAt);
+    const path = needsPath ? pathOfRead(read, bodyAt) : null;
+    if (path !== null) note.path = keptPath(path);
     this.#notes.push(note);
   }
 
@@ -204,8 +205,7 @@ function finished(note: Note, stepAt: number, repliedAt: number): Finished {
     opcode,
     client: caller && { address: caller.address, session: caller.session?.id },
     xid,
-    // Copy the truncated path, because a string slice would keep the whole path in memory.
-    path: path === undefined ? note.path : Buffer.from(path.slice(0, pathLengthMax)).toString(),
+    path: path === undefined ? note.path : keptPath(path),
     code: failure?.kind === 'error' ? failure.code : note.code,
     header: write?.header,
     context,
@@ -216,21 +216,4 @@ function finished(note: Note, stepAt: number, repliedAt: number): Finished {
     endedAt: sample?.endedAt ?? repliedAt,
     repliedAt,
   };
-}
-
-const beginWithPath = new Set<unknown>([
-  records.pathRequest,
-  records.pathWatchRequest,
-  records.watchTypeRequest,
-  records.addWatchRequest,
-  records.ephemeralsRequest,
-  ops.filteredList.request,
-  ops.listWithData.request,
-]);
-
-/** The path of an answered read. The core has already decoded the request, so the field is well-formed. */
-function pathOfRead({ opcode, body: { bytes, end } }: AnsweredRead, at: number): string | undefined {
-  if (!beginWithPath.has(ops[opName(opcode)!].request) || end - at < 4) return undefined;
-  const length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
-  return length < 0 ? undefined : decodeText(bytes, at + 4, Math.min(end, at + 4 + Math.min(length, pathLengthMax)));
 }

@@ -129,6 +129,8 @@ describe('a caller who wants to learn secrets from the past', () => {
       await events.until(({ event }) => event === 'ready'),
       await allTxns(http),
       await http.call('GET /watches'),
+      await http.call('GET /load'),
+      await http.call('GET /load/view'),
       await http.call('GET /access/audit'),
       await http.call('GET /access/open-nodes'),
       await http.call('GET /overview'),
@@ -276,6 +278,8 @@ describe('a caller who wants to learn secrets from the past', () => {
     for (const name of [
       'GET /txns',
       'GET /watches',
+      'GET /load',
+      'GET /load/view',
       'GET /storage',
       'GET /access/audit',
       'GET /access/logins',

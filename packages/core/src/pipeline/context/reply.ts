@@ -53,6 +53,7 @@ export function sendEvent(ctx: Context, connection: Connection, type: number, pa
   connection.packetsSent++;
   ctx.stats.packetsSent++;
   ctx.stats.eventBytes += out.length - frame;
+  ctx.host.probe?.notified?.(connection, path);
 }
 
 /** Writes the ConnectResponse. A rejection has session id 0, and closes the connection. */

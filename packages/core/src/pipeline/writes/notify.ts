@@ -21,24 +21,30 @@ export class WatchNotifier implements StateObserver {
     this.#ctx = ctx;
   }
 
-  created(path: string, node: number, { zxid }: TxnHeader): void {
-    const { watches, tree } = this.#ctx;
+  created(path: string, node: number, header: TxnHeader): void {
+    const { watches, tree, host } = this.#ctx;
+    host.probe?.changed?.(tree, node, 1, Math.max(0, tree.dataLength(node)), header);
     if (watches.size === 0) return;
+    const { zxid } = header;
     watches.fireData(path, this.#deliver(eventTypes.nodeCreated, path, tree.acl(node), zxid));
     this.#report(eventTypes.nodeCreated);
     this.#childrenChanged(tree.parent(node), zxid);
   }
 
-  dataChanged(path: string, node: number, _bytes: number, { zxid }: TxnHeader): void {
-    const { watches, tree } = this.#ctx;
+  dataChanged(path: string, node: number, bytes: number, header: TxnHeader): void {
+    const { watches, tree, host } = this.#ctx;
+    host.probe?.changed?.(tree, node, 0, bytes, header);
     if (watches.size === 0) return;
+    const { zxid } = header;
     watches.fireData(path, this.#deliver(eventTypes.nodeDataChanged, path, tree.acl(node), zxid));
     this.#report(eventTypes.nodeDataChanged);
   }
 
-  deleting(node: number, { zxid }: TxnHeader): void {
-    const { watches, tree } = this.#ctx;
+  deleting(node: number, header: TxnHeader): void {
+    const { watches, tree, host } = this.#ctx;
+    host.probe?.changed?.(tree, node, -1, 0 - Math.max(0, tree.dataLength(node)), header);
     if (watches.size === 0) return;
+    const { zxid } = header;
     const path = tree.path(node);
     watches.fireDeleted(path, this.#deliver(eventTypes.nodeDeleted, path, tree.acl(node), zxid, path));
     this.#report(eventTypes.nodeDeleted);

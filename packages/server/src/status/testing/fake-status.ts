@@ -4,6 +4,7 @@ import { LiveSettings } from '../../config/live.ts';
 import { loadConfig } from '../../config/load.ts';
 import type { ConnectionStatus, ServerStatus } from '../server-status.ts';
 import { LoginThrottle } from '../../security/login-throttle.ts';
+import { Growth } from '../../load/growth.ts';
 import { gauges } from '../../metrics/table.ts';
 import type { GaugeName } from '../../metrics/table.ts';
 import { Metrics } from '../../metrics/registry.ts';
@@ -93,6 +94,7 @@ export function fakeStatus(argv: readonly string[] = [], changes: Partial<Server
       if (scheme === 'digest' && credential === 'super:secret') return 'granted';
       return scheme === 'digest' && credential === 'reader:secret' ? 'denied' : 'unknown';
     },
+    load: { recent: () => [], growth: new Growth() },
     guesses: new LoginThrottle(),
     takeSnapshot: () => Promise.resolve({ zxid: 0x2b, bytes: 6, read: twoChunks }),
     decidedLog: () => Promise.resolve(undefined),

@@ -8,6 +8,7 @@ import { dataHandlers } from './data.ts';
 import { ensembleHandlers } from './ensemble.ts';
 import { eventHandlers } from './events.ts';
 import { historyHandlers } from './history.ts';
+import { loadHandlers } from './load.ts';
 import { loginHandlers } from './login.ts';
 import { metaHandlers } from './meta.ts';
 import { pastHandlers } from './past.ts';
@@ -36,5 +37,6 @@ export const handlersOf = (callers: Callers): Handlers => ({
   ...clientHandlers(callers),
   ...changeHandlers(),
   ...sessionHandlers,
+  ...loadHandlers,
   ...settingHandlers,
 });
