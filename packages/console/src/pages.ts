@@ -28,6 +28,7 @@ export const pages: readonly PageRow[] = [
   { id: 'services', group: 'data', load: async () => (await import('./services/page.tsx')).ServicesPage },
 
   // Pages about clients.
+  { id: 'load', group: 'clients', needs: 'inspect', load: async () => (await import('./load/page.tsx')).LoadPage },
   {
     id: 'sessions',
     group: 'clients',

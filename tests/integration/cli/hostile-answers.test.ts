@@ -83,6 +83,7 @@ const askingAdmin = (): string[][] =>
     'config diff',
     'config set a=b',
     'session why 0x1',
+    'top clients',
   ].map((line) => [...line.split(' '), '--admin', admin, '--timeout', '1s']);
 const askingWords = ['srvr', 'sessions', 'watchers', 'top --count 1', 'cluster status', 'doctor', 'migrate plan'];
 

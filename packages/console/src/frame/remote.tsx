@@ -64,6 +64,7 @@ export function RemoteNotices() {
 
 /** For the pages that need a server's own state: the command that works with Apache. */
 const commands: Partial<Record<PageRow['id'], string>> = {
+  load: 'corral sessions',
   sessions: 'corral sessions',
   watches: 'corral watchers',
   log: 'corral history / --data-dir DIR',

@@ -10,6 +10,7 @@ export const titles = strings({
   recipes: ['Locks & queues', '锁与队列'],
   services: ['Services', '服务'],
   sessions: ['Sessions', '会话'],
+  load: ['Load', '负载'],
   watches: ['Watches', '监听'],
   log: ['Live log', '实时日志'],
   storage: ['Storage', '存储'],

@@ -8,6 +8,7 @@ const paths = {
   recipes: 'M5 11h14v10H5zM8 11V7a4 4 0 0 1 8 0v4M12 15v2',
   services: 'M4 4h16v6H4zM4 14h16v6H4zM8 7h.1M8 17h.1',
   sessions: 'M8 8a4 4 0 1 0 8 0 4 4 0 1 0-8 0M4 21c0-8 16-8 16 0',
+  load: 'M4 19a10 10 0 1 1 16 0M12 14l5-6',
   watches: 'M2 12c5-9 15-9 20 0-5 9-15 9-20 0M9 12a3 3 0 1 0 6 0 3 3 0 1 0-6 0',
   log: 'M4 6h1M9 6h11M4 12h1M9 12h11M4 18h1M9 18h7',
   storage: 'M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0',

@@ -130,6 +130,28 @@ describe('corral top, ping and four-letter words', () => {
     expect(await json('mntr')).toMatchObject([{ server, zk_server_state: 'standalone' }]);
   });
 
+  it('rank clients, paths and growth', async () => {
+    await using zk = await connect(`127.0.0.1:${corral.port}`, { name: 'web-4' });
+    // Digits in a name must not be parsed as a long integer.
+    const path = '/hot:1234567890123456,';
+    await zk.create(path);
+    await zk.create(`${path}/big`, 'x'.repeat(900_000));
+    await zk.get(`${path}/big`);
+    const top = ['--by', 'bytes', '--limit', '1'];
+    expect((await corral(['top', 'clients', ...top, '--admin', admin()])).out).toMatch(
+      /web-4 .* 180 kB +\/hot:\d+,\/big\n/,
+    );
+    const twice = `${admin()},${admin()}`;
+    expect(await json('top', 'paths', ...top, '--admin', twice)).toMatchObject([{ path: `${path}/big`, writes: 0.1 }]);
+    expect(await json('top', 'growth', '--admin', admin())).toContainEqual({ path, nodes: 1, bytes: 900_000 });
+    await zk.delete(`${path}/big`);
+    await zk.delete(path);
+    const partial = await corral(['top', 'clients', '--admin', `${admin()},127.0.0.1:${corral.port}`]);
+    expect(partial).toMatchObject({ code: 3, out: expect.stringContaining('web-4') as string });
+    for (const args of ['nodes', 'paths --by size', 'paths --limit 101', '--by reads', 'growth --session 0x1'])
+      expect((await corral(['top', ...args.split(' ')])).code).toBe(2);
+  });
+
   it('show the leader of a dev ensemble', async () => {
     const { connectString, stop } = await startPlayground({ nodes: 3, port: 0, persist: undefined, tls: false });
     const rows = (await json('top', '-s', connectString)) as { role: string; nodes: number }[];

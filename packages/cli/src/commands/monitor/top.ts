@@ -1,3 +1,4 @@
+import { Argument } from 'commander';
 import type { Command } from 'commander';
 import { fourLetterWord } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
@@ -5,16 +6,21 @@ import { serversOf } from '../../connection/servers.ts';
 import type { Endpoint } from '@corral/client';
 import { tableText } from '../../lib/text-table.ts';
 import type { Context, Terminal } from '../../lib/context.ts';
-import { CodedError } from '../../lib/exit-codes.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { control } from '../../lib/terminal.ts';
 import { pause } from '../../lib/time.ts';
 import { parseCount, parseDuration } from '../../lib/values.ts';
-import { examples } from '../../lib/verb.ts';
+import { examples, line } from '../../lib/verb.ts';
 import { fieldsOf } from '../../admin-client/four-letter.ts';
 import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import type { LoadFlags } from './top-load.ts';
+import type { Screen } from './top-screen.ts';
 
-interface TopFlags {
+const views = ['servers', 'clients', 'paths', 'growth'] as const;
+
+interface TopFlags extends LoadFlags {
   readonly every: string;
   readonly count?: string;
 }
@@ -42,33 +48,52 @@ interface Sample {
 export function registerTop(program: Command, context: Context): void {
   const command = program
     .command('top')
+    .addArgument(new Argument('[view]', 'what to list; all but servers need Corral').choices(views).default('servers'))
     .option('--every <time>', 'refresh interval', '2s')
     .option('--count <n>', 'number of samples (default: until q on a terminal, otherwise 1)')
-    .description('show roles, load and latency of the servers, live')
-    .action(async (flags: TopFlags, command: Command) => {
+    .option('--by <measure>', 'sort by operations (default), reads, writes, events or bytes')
+    .option('--limit <n>', 'number of clients, paths or subtrees, at most 100 (default: 20)')
+    .option('--session <id>', 'count only this session')
+    .option('--admin <host:port,...>', 'AdminServers to ask (default: that of every member)')
+    .description('show the load by server, client or path, live')
+    .action(async (view: (typeof views)[number], flags: TopFlags, command: Command) => {
       const globals = globalsOf(command);
-      const { endpoints } = serversOf(globals.target);
       const everyMs = parseDuration(flags.every);
       const isScreen = context.stdout.isTTY === true && globals.output === 'text';
       const count = flags.count === undefined ? (isScreen ? Infinity : 1) : parseCount(flags.count);
-      const samples = new Map<string, Sample>();
+      const refresh =
+        view === 'servers'
+          ? serverScreen(flags, globals)
+          : await (await import('./top-load.ts')).loadScreen(view, flags, globals);
       await untilQuit(isScreen ? context.terminal : undefined, context.interrupted(), async (signal) => {
         for (let round = 1; !signal.aborted; round++) {
-          const rows = await Promise.all(endpoints.map((endpoint) => sampleServer(endpoint, globals.timeout, samples)));
+          const { rows, text, failure } = await refresh();
           if (isScreen) context.stdout.write(`${clearScreen}${new Date().toISOString()}   q quits\n\n`);
-          const text = () => tableText([head, ...rows.map(cells)]);
           await report(context, globals.output, { value: rows, rows, text });
-          if (round >= count) return failIfDown(rows);
+          if (round >= count && failure !== undefined) throw new CodedError('ConnectFailed', failure);
+          if (round >= count) return;
+          if (failure !== undefined) context.stderr.write(line(failure));
           await pause(everyMs, signal);
         }
       });
     });
-  examples(command, 'top', 'top --every 5s', 'top --count 2 --every 1s -o ndjson');
+  examples(command, 'top', 'top clients', 'top paths --by writes', 'top growth', 'top --count 2 --every 1s -o ndjson');
 }
 
-function failIfDown(rows: readonly Row[]): void {
-  if (rows.every(({ role }) => role === 'unreachable'))
-    throw new CodedError('ConnectFailed', 'no server answers; check the addresses in --server');
+function serverScreen(flags: LoadFlags, globals: GlobalOptions): () => Promise<Screen> {
+  const misplaced = (['by', 'limit', 'session'] as const).find((flag) => flags[flag] !== undefined);
+  if (misplaced !== undefined) throw new UsageError(`--${misplaced} needs a view, as in: corral top clients`);
+  const { endpoints } = serversOf(globals.target);
+  const samples = new Map<string, Sample>();
+  return async () => {
+    const rows = await Promise.all(endpoints.map((endpoint) => sampleServer(endpoint, globals.timeout, samples)));
+    const isDown = rows.every(({ role }) => role === 'unreachable');
+    return {
+      rows,
+      text: () => tableText([head, ...rows.map(cells)]),
+      ...(isDown && { failure: 'no server answers; check the addresses in --server' }),
+    };
+  };
 }
 
 const clearScreen = `${control('[H')}${control('[2J')}`;
