@@ -27,13 +27,14 @@ test('one click shows the busiest of 1,000 clients and its path, from another me
   const repeat = async (everyMs: number, work: (round: number) => Promise<unknown>) => {
     for (let round = 0; !isOver; round++) await Promise.allSettled([work(round), sleep(everyMs)]);
   };
-  for (const [at, zk] of clients.entries()) void repeat(2000, () => zk.exists(`/app/hosts/${at}`));
+  for (const [at, zk] of clients.entries())
+    void sleep(10 * at).then(() => repeat(10_000, () => zk.exists(`/app/hosts/${at}`)));
   void repeat(100, (round) => clients[9].create(`/jobs/job-${round}`, 'x'.repeat(200)));
 
   const tab = await open('overview', { at: members[0] });
   const firstRow = (name: string) => tab.page.getByRole('table', { name }).locator('tbody tr').first();
   const began = performance.now();
-  void repeat(10, () => Promise.all(Array.from({ length: 40 }, () => clients[4].get('/app/<b>flags'))));
+  void repeat(100, () => Promise.all(Array.from({ length: 40 }, () => clients[4].get('/app/<b>flags'))));
   await tab.page.getByRole('link', { name: 'Load', exact: true }).click();
   await firstRow('Top clients')
     .filter({ hasText: /^web-4 .*\/app\/<b>flags/ })
@@ -56,5 +57,6 @@ test('one click shows the busiest of 1,000 clients and its path, from another me
   await Promise.all(clients.filter((_, at) => at % 3 === 2).map((zk) => zk.close()));
   await members[2].stop();
   await tab.sees('The clients of these members are missing');
+  await tab.page.setViewportSize({ width: 390, height: 900 });
   await tab.screenshot('load-member-down');
 });

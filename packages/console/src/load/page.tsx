@@ -15,6 +15,7 @@ import { useLoad } from '../ui/load.ts';
 import { Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
+import './load.css';
 
 interface Props {
   readonly report: LoadReport;
@@ -85,15 +86,22 @@ function rateColumns({ report, by }: Props): Column<LoadRates>[] {
 function Place({ path, below }: LoadPlace) {
   if (path === null) return <span class="muted">{t.noPath}</span>;
   return (
-    <>
+    <div class="load-name">
       <PathLink path={path} /> {below && <span class="muted one-line">{t.below}</span>}
-    </>
+    </div>
   );
 }
 
 function Clients({ report, by }: Props) {
   const columns: Column<LoadReport['clients'][number]>[] = [
-    { title: t.client, cell: ({ session, client }) => <SessionLink id={session} client={client} detailed /> },
+    {
+      title: t.client,
+      cell: ({ session, client }) => (
+        <div class="load-name">
+          <SessionLink id={session} client={client} detailed />
+        </div>
+      ),
+    },
     { title: t.topPath, cell: ({ top }) => <Place {...top} /> },
     ...rateColumns({ report, by }),
     { title: t.server, numeric: true, cell: ({ server }) => server || '–' },

@@ -5,9 +5,10 @@ import { api } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { SessionLink } from '../clients/link.tsx';
 import { formatCount, formatDuration, formatTime } from '../format.ts';
-import { route } from '../router.ts';
+import { link, route } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
+import { t as loadTexts } from '../strings/load.ts';
 import { states, t } from '../strings/sessions.ts';
 import { Ago } from '../ui/ago.tsx';
 import { Card, Filter, Page, Tabs, chosen } from '../ui/layout.tsx';
@@ -42,7 +43,11 @@ function SessionList() {
   useRefresh(sessions.reload);
   const listing = sessions.value;
   return (
-    <Page title={titles.sessions} actions={<Filter label={t.filter} />}>
+    <Page
+      title={titles.sessions}
+      hint={<a href={link('load')}>{loadTexts.clients}</a>}
+      actions={<Filter label={t.filter} />}
+    >
       <Tabs label={t.state} param="state" options={states} />
       <Card
         title={states[state]}

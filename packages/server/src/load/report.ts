@@ -72,7 +72,7 @@ function* placesOf(samples: readonly LoadSample[], parts: ReportParts): Steps<Ma
       if (isHeavy && path !== undefined && path !== parent && depth < depthMax && parts.seesName(path, group.zxid))
         queue.push({ parent: path, depth: depth + 1, within: group.samples });
       else for (const sample of group.samples) places.set(sample, path === parent ? own : rest);
-      if (parts.pace.isDue(unitsPerAccessCheck)) yield;
+      if (parts.pace.isDue(isHeavy ? unitsPerAccessCheck : unitsPerSample)) yield;
     }
   }
   return places;

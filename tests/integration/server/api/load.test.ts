@@ -1,8 +1,11 @@
 // Top clients, top paths, growth and the per-namespace metrics of real servers.
 
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { connect } from '@corral/client';
 import { formatSessionId, opcodes, ops, records } from '@corral/protocol';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { until } from '../../../harness/wait.ts';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
@@ -99,6 +102,26 @@ it('counts the reads that a client thread serves from its cache', async () => {
   await until(() => counted() > 0.6 * sent);
   expect(counted()).toBeLessThan(1.5 * sent);
   expect((await server.http.call('GET /load')).clients).toMatchObject([{ top: { path: '/hot' } }]);
+});
+
+it('hides what another member shows to this server, but the caller may not see', async () => {
+  let view = {};
+  const third = createServer((_, response) => response.end(JSON.stringify({ ...view, server: 3 })));
+  await once(third.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void third.close());
+  const start = await apiMembers();
+  await start(2);
+  const url = `http://127.0.0.1:${(third.address() as AddressInfo).port}`;
+  const asking = await start(1, { ...superDigest, 'console.members': `3=${url}` });
+  await until(() => asking.server.facts.serving().serving);
+  const client = await asking.wire();
+  await client.call('create', { path: '/vault', data: null, acl: closedAcl, flags: 0 });
+  for (let round = 0; round < 3; round++) await client.text('/vault/SECRET');
+  view = await asSuper(asking.http).call('GET /load/view');
+  expect(view).toMatchObject({ clients: [{ top: { path: '/vault/SECRET' } }] });
+  const report = await asking.http.call('GET /load');
+  expect(report.servers).toEqual([1, 3]);
+  expect(JSON.stringify(report)).not.toContain('SECRET');
 });
 
 it('adds up the members, counts a write once, and names a missing member', async () => {

@@ -72,12 +72,14 @@ async function ask(endpoint: AdminPort, query: string, globals: GlobalOptions): 
   return loadView.safeParse(result.answer).data ?? explained(result);
 }
 
+const noReport = 'no load report: it needs a recent Corral, with console.mode not off';
+
 function explained(result: AdminResult): AdminResult {
   const { at, answer, reason } = result;
-  if (answer === null && reason !== 'not a ZooKeeper AdminServer') return result;
-  const { status, detail } = (answer ?? {}) as { status?: unknown; detail?: unknown };
-  if (typeof detail !== 'string' || status === 404)
-    return { at, answer: {}, reason: 'no load report: it needs a recent Corral, with console.mode not off' };
+  if (reason === 'not a ZooKeeper AdminServer') return { at, answer: {}, reason: `${reason}, or one with ${noReport}` };
+  if (answer === null) return result;
+  const { status, detail } = answer as { status?: unknown; detail?: unknown };
+  if (typeof detail !== 'string' || status === 404) return { at, answer: {}, reason: noReport };
   if (status !== 401 && status !== 403) return { at, answer: {}, reason: detail };
   return { at, answer: { error: 'Not authorized' }, reason: `${detail}; give an administrator's login with --auth` };
 }
