@@ -22,6 +22,7 @@ test('an export equals that of the CLI, and imports again as Windows saves it', 
   await tab.button('Export').click();
   await tab.sees('Nodes in the file: 4');
   await tab.sees('Left out: 1');
+  await tab.sees('/app/jobs/job-0000000000', 'dialog ol');
   await dialog(tab).getByLabel('Format').selectOption('yaml');
   await tab.screenshot('transfer-export');
   const [download] = await Promise.all([tab.page.waitForEvent('download'), finish(tab, 'Download')]);
@@ -78,6 +79,8 @@ test('a selection is copied, moved and deleted, each after its plan', async ({ z
   await press(tab, 'Delete');
   await tab.sees('Ephemeral nodes among them: 1');
   await tab.screenshot('transfer-delete');
+  expect(await dialog(tab).getByRole('button', { name: 'Delete' }).isDisabled()).toBe(true);
+  await dialog(tab).getByLabel('Type 2').fill('2');
   await finish(tab, 'Delete');
   expect(await names('/Move')).toEqual([]);
 });

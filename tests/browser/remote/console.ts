@@ -5,9 +5,14 @@ import { onTestFinished } from 'vitest';
 import { tempDir } from '../../harness/fixtures.ts';
 import { corral } from '../../harness/places.ts';
 import { start, stop } from '../../harness/process.ts';
+import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { open } from '../fixtures.ts';
 import type { Tab } from '../tab.ts';
+
+/** The number of packets that a server has received, four-letter words included. */
+export const requestsTo = async (server: Server): Promise<number> =>
+  Number(/Received: (\d+)/.exec(await server.word('srvr'))![1]);
 
 export async function startConsole(args: readonly string[], variables: Readonly<Record<string, string>> = {}) {
   const env = { ...process.env, CORRAL_CONFIG: join(tempDir(), 'none.json'), ...variables };

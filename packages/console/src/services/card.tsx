@@ -1,6 +1,7 @@
 // One service with its instances.
 
-import { useState } from 'preact/hooks';
+import { formatHostPort } from '@corral/protocol';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { useLive, useRefresh } from '../api/events.ts';
 import { SessionLink } from '../clients/link.tsx';
 import { formatCount } from '../format.ts';
@@ -24,8 +25,11 @@ const entriesMax = 500;
 
 function addressOf({ name, instance }: Registration): string {
   if (!instance?.address) return name;
-  const { url, address, port, sslPort } = instance;
-  return url?.split('/', 3).join('/') ?? [address, port ?? sslPort ?? []].flat().join(':');
+  const [{ url, address: host }, port] = [instance, instance.port ?? instance.sslPort];
+  return (
+    url?.split('/', 3).join('/') ??
+    (port === null ? host : formatHostPort({ host: host.replace(/^\[|\]$/g, ''), port }))
+  );
 }
 
 function State({ instance }: Registration) {
@@ -39,11 +43,23 @@ const labelsOf = ({ instance }: Registration): string =>
     .map((entry) => entry.join('='))
     .join(', ');
 
-/** Without `isLive` the card only polls, because an event stream has a limited number of topics. */
-export function ServiceCard({ path, isLive }: { readonly path: string; readonly isLive: boolean }) {
+/** Watches and polls a service while the element with the returned ref is on screen. */
+function useLiveOnScreen(path: string, reload: () => void) {
+  const element = useRef<HTMLDivElement>(null);
+  const [isShown, setShown] = useState(false);
+  useEffect(() => {
+    const observer = new IntersectionObserver((entries) => setShown(entries.at(-1)!.isIntersecting));
+    observer.observe(element.current!);
+    return () => observer.disconnect();
+  }, []);
+  useLive('tree', () => isShown && reload(), isShown ? [path] : []);
+  useRefresh(() => isShown && reload(), refreshMs);
+  return element;
+}
+
+export function ServiceCard({ path }: { readonly path: string }) {
   const list = usePaged((cursor, signal) => readInstances(path, cursor, signal), [path]);
-  useLive('tree', list.reload, isLive ? [path] : []);
-  useRefresh(list.reload, refreshMs);
+  const table = useLiveOnScreen(path, list.reload);
   const [open, setOpen] = useState<Registration | undefined>(undefined);
   const { items = [], total = 0 } = list.value ?? {};
   const used = new Set(items.flatMap(({ instance }) => (instance ? [formats[instance.format ?? 'curator']] : [])));
@@ -57,7 +73,7 @@ export function ServiceCard({ path, isLive }: { readonly path: string; readonly 
   );
   return (
     <Card title={<NodeName text={serviceName(path)} />} hint={<PathLink path={path} />} actions={badges}>
-      <div class="instances">
+      <div class="instances" ref={table}>
         <PagedTable
           of={list}
           label={visible(path)}

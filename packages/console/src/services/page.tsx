@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { useLive } from '../api/events.ts';
 import { matchesMax } from '../api/find.ts';
 import { formatCount } from '../format.ts';
-import { decodedName } from '../paths.ts';
+import { decodedName, lineage } from '../paths.ts';
 import { route, setParams } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { titles } from '../strings/frame.ts';
@@ -20,6 +20,7 @@ import { ServiceCard } from './card.tsx';
 import { listServices, roots, searchServices } from './registry.ts';
 
 const cardsPerPage = 10;
+const firstNodes = 1000;
 
 function useRoot(root: (typeof roots)[number]): Load<string[]> {
   const listed = useLoad((signal) => listServices(root, signal), []);
@@ -31,9 +32,12 @@ export function ServicesPage() {
   const { path, filter = '' } = route.value.params;
   const [count, setCount] = useState(cardsPerPage);
   const listed = roots.map(useRoot);
-  // A search reads every node, so it goes past its first page only on request.
-  const found = useLoad((signal) => searchServices(path ?? '/', path === undefined ? 1 : Infinity, signal), [path]);
-  const usual = listed.flatMap(({ value = [] }) => value).filter((one) => one.startsWith(path ?? '/'));
+  // A search reads every node, so it goes past the first ones only on request.
+  const found = useLoad(
+    (signal) => searchServices(path ?? '/', path === undefined ? firstNodes : Infinity, signal),
+    [path],
+  );
+  const usual = listed.flatMap(({ value = [] }) => value).filter((one) => lineage(one).includes(path ?? '/'));
   const services = [...new Set([...usual, ...(found.value?.paths.toSorted() ?? [])])].filter((one) =>
     decodedName(one).toLowerCase().includes(filter.trim().toLowerCase()),
   );
@@ -60,8 +64,8 @@ export function ServicesPage() {
       {listed.map(({ error, reload }) => (
         <Problem error={error} retry={reload} />
       ))}
-      {services.slice(0, count).map((one, at) => (
-        <ServiceCard key={one} path={one} isLive={at < 5 * cardsPerPage} />
+      {services.slice(0, count).map((one) => (
+        <ServiceCard key={one} path={one} />
       ))}
       {count < services.length && (
         <Extent count={count} total={services.length} more={() => setCount(count + cardsPerPage)} />

@@ -41,9 +41,9 @@ export async function listServices(root: (typeof roots)[number], signal: AbortSi
 }
 
 /** The services anywhere below `path`. */
-export async function searchServices(path: string, pagesMax: number, signal: AbortSignal) {
-  const records = await find({ path, contains: '"registrationTimeUTC"' }, signal, pagesMax);
-  const providers = await find({ path, regex: providersPattern }, signal, pagesMax);
+export async function searchServices(path: string, enoughNodes: number, signal: AbortSignal) {
+  const records = await find({ path, contains: '"registrationTimeUTC"' }, signal, enoughNodes);
+  const providers = await find({ path, regex: providersPattern }, signal, enoughNodes);
   return {
     paths: [...records.matches.map((one) => parentPath(one.path)), ...providers.matches.map((one) => one.path)],
     isPartial: (records.next ?? providers.next) !== undefined,

@@ -29,6 +29,10 @@ export const t = strings({
     (count: string) => `Ephemeral nodes among them: ${count}. Running clients lose these locks or registrations.`,
     (count: string) => `其中有 ${count} 个临时节点。正在运行的客户端会失去这些锁或注册信息。`,
   ],
+  lostKinds: [
+    'The copy of a container or TTL node is persistent, so it is never deleted automatically. ZooKeeper hides these types from clients.',
+    '容器节点和 TTL 节点的副本是持久节点，不会被自动删除。ZooKeeper 不向客户端公开这两种类型。',
+  ],
   typeCount: [
     (count: number) => `Type ${count}, the number of selected nodes, to confirm`,
     (count: number) => `输入选中的节点数 ${count} 以确认`,

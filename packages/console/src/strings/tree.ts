@@ -133,6 +133,10 @@ export const t = strings({
     (count: string) => `This deletes ${count} nodes, in several steps.`,
     (count: string) => `将分多步删除 ${count} 个节点。`,
   ],
+  notRestorable: [
+    'This console cannot undo the delete, because it was started without --data-dir. Export the nodes first to keep a copy.',
+    '这个控制台启动时没有指定 --data-dir，无法撤销删除。如需保留副本，请先导出。',
+  ],
   restorable: [
     'History can restore persistent nodes for as long as the log is retained.',
     '在日志保留期内，可以从“历史”中恢复持久节点。',

@@ -2,7 +2,7 @@
 
 import { baseName, parentPath } from '@corral/protocol';
 import { useRef, useState } from 'preact/hooks';
-import { api, tagOf } from '../api/client.ts';
+import { api, remote, tagOf } from '../api/client.ts';
 import { formatCount } from '../format.ts';
 import { decodedName, joined, shortPath } from '../paths.ts';
 import { go, linkWith } from '../router.ts';
@@ -89,6 +89,10 @@ async function empty(path: string, signal: AbortSignal, onDeleted: (count: numbe
   }
 }
 
+/** Says before a delete whether this console could undo it. */
+export const RestoreHint = () =>
+  remote()?.hasHistory === false ? <Notice tone="warn">{t.notRestorable}</Notice> : <p class="muted">{t.restorable}</p>;
+
 /** Deleting a leaf needs one confirmation. For a subtree, the user sees its size and must type its name. */
 export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps) {
   const isLeaf = stat.numChildren === 0;
@@ -120,7 +124,7 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
       <Loaded of={size}>
         {(space) => <p>{space ? t.deleteMany(formatCount(space.total.nodes)) : t.deleteOne}</p>}
       </Loaded>
-      <p class="muted">{t.restorable}</p>
+      <RestoreHint />
       {!!size.value?.closed && <Notice tone="warn">{t.deleteClosed(formatCount(size.value.closed))}</Notice>}
       {!isLeaf && (
         <Field label={t.typeName}>

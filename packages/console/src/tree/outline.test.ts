@@ -66,3 +66,24 @@ it('notes a refusal, and does not ask again in a loop', async () => {
   expect(outline.branches.get('/secret')!.error).toEqual(new Error('NoAuth'));
   expect(asked).toEqual(['/', '/secret']);
 });
+
+it('keeps a node current only while it is on screen or selected', async () => {
+  const tree = { '/': ['a', 'b'], '/a': ['x'], '/b': names(100) };
+  const { outline, asked, paths } = outlineOf(tree);
+  for (const path of ['/a', '/b']) outline.open(path);
+  await settled();
+  outline.show(50, 60);
+  await settled();
+  [tree['/a'], asked.length] = [['y'], 0];
+  outline.refresh();
+  await settled();
+  for (const list of [outline.live, asked]) expect(list).toEqual(['/', '/b']);
+  outline.show(0, 3);
+  await settled();
+  expect(paths(0, 3)).toEqual(['/', '/a', '/a/y']);
+  tree['/b'] = ['new'];
+  outline.refresh();
+  outline.select('/b/new');
+  await settled();
+  expect(outline.indexOf('/b/new')).toBe(4);
+});

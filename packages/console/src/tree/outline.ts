@@ -47,6 +47,8 @@ export class Outline {
   readonly branches = new Map<string, Branch>();
   readonly #list: List;
   #selected = '/';
+  /** The expanded nodes without a row on screen, neither their own nor a child's. They are not kept current. */
+  #hidden: ReadonlySet<Branch> = new Set();
   #filter: { readonly path: string; readonly text: string } | undefined;
 
   constructor(list: List) {
@@ -56,6 +58,14 @@ export class Outline {
   /** The number of rows, the root included. */
   get count(): number {
     return 1 + this.#rowsBelow('/');
+  }
+
+  /** The expanded nodes that need live updates: those on screen, and those that lead to the selected node. */
+  get live(): string[] {
+    const way = new Set(lineage(this.#selected));
+    return [...this.branches]
+      .filter(([path, branch]) => way.has(path) || !this.#hidden.has(branch))
+      .map(([path]) => path);
   }
 
   /** Expands a node and its ancestors in the tree view. */
@@ -89,7 +99,7 @@ export class Outline {
     this.#loadAll();
   }
 
-  /** Reloads the children of the expanded node at `path`, or of all expanded nodes if `path` is omitted. */
+  /** Reloads the children of the expanded node at `path`, or of all. One that is off screen waits until it is shown. */
   refresh(path?: string): void {
     for (const [other, branch] of this.branches) branch.isStale ||= path === undefined || other === path;
     this.#loadAll();
@@ -103,6 +113,11 @@ export class Outline {
       if (pages.length > 0) branch.wantedPages = [...new Set(pages)];
       if (branch.error === undefined && pages.some((page) => !branch.pages.has(page))) void this.#load(path, branch);
     }
+    const [before, shown] = [this.live.join('\0'), new Set(rows.flatMap(({ path, parent }) => [path, parent]))];
+    this.#hidden = new Set([...this.branches].filter(([path]) => !shown.has(path)).map(([, branch]) => branch));
+    if (this.live.join('\0') === before) return;
+    this.#changed();
+    this.#loadAll();
   }
 
   /** The row at an index below `count`. */
@@ -153,7 +168,13 @@ export class Outline {
   }
 
   #loadAll(): void {
-    for (const [path, branch] of this.branches) void this.#load(path, branch);
+    const live = new Set(this.live);
+    for (const [path, branch] of this.branches)
+      if (live.has(path) || !branch.isStale || branch.filter !== this.#filterOf(path)) void this.#load(path, branch);
+  }
+
+  #filterOf(path: string): string | undefined {
+    return this.#filter?.path === path ? this.#filter.text : undefined;
   }
 
   /** Serializes and coalesces the loads of one expanded node. */
@@ -174,7 +195,7 @@ export class Outline {
 
   /** Fetches the missing pages and positions. They are replaced together, so that they stay consistent. */
   async #read(path: string, branch: Branch): Promise<Partial<Branch>> {
-    const filter = this.#filter?.path === path ? this.#filter.text : undefined;
+    const filter = this.#filterOf(path);
     const known = branch.isStale || filter !== branch.filter ? new Branch() : branch;
     branch.isStale = false;
     let { total } = known;

@@ -18,7 +18,7 @@ import { VirtualList } from '../ui/virtual-list.tsx';
 import { Outline } from './outline.ts';
 import type { List, OutlineRow } from './outline.ts';
 
-/** Most expanded nodes that get live updates (an event stream allows 100 subscriptions). All other nodes are polled. */
+/** Most expanded nodes that get live updates (an event stream allows 100 subscriptions). Others are polled. */
 const liveBranchesMax = 90;
 const slowRefreshMs = 15_000;
 const filterLengthMax = 256;
@@ -44,7 +44,7 @@ function useOutline(): Outline {
   useEffect(() => outline.filter(filtered, filter), [filtered, filter]);
   useEffect(() => () => outline.close('/'), []);
   useEvents('tree', {
-    paths: [...outline.branches.keys()].slice(-liveBranchesMax),
+    paths: outline.live.slice(-liveBranchesMax),
     onEvent: ({ path }) => outline.refresh(path),
     onReset: () => outline.refresh(),
   });

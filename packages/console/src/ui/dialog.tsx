@@ -47,6 +47,8 @@ interface FormDialogProps extends DialogProps {
   readonly verb: string;
   readonly danger?: boolean;
   readonly disabled?: boolean;
+  /** True if the server continues without the page. The dialog then stays open until it can show the outcome. */
+  readonly isUnstoppable?: boolean;
   /** Adds a button that returns to the previous step. */
   readonly onBack?: (() => void) | undefined;
   /** Replaces `onClose` after a successful submit, in a dialog that leads to another. */
@@ -60,6 +62,7 @@ export function FormDialog({
   verb,
   danger,
   disabled = false,
+  isUnstoppable = false,
   onSubmit,
   onBack,
   onDone,
@@ -67,22 +70,23 @@ export function FormDialog({
   ...dialog
 }: FormDialogProps) {
   const action = useAction();
+  const isLocked = isUnstoppable && action.busy;
   const submit = (event: Event) => {
     event.preventDefault();
     action.run(() => onSubmit().then(onDone ?? dialog.onClose));
   };
   return (
-    <Dialog {...dialog}>
+    <Dialog {...dialog} onClose={() => isLocked || dialog.onClose()}>
       <form class="stack" onSubmit={submit}>
         {children}
         <Problem error={action.error} />
         <div class="row end">
           {onBack && (
-            <button type="button" onClick={onBack}>
+            <button type="button" disabled={isLocked} onClick={onBack}>
               {common.back}
             </button>
           )}
-          <button type="button" onClick={dialog.onClose}>
+          <button type="button" disabled={isLocked} onClick={dialog.onClose}>
             {common.cancel}
           </button>
           <button class={danger ? 'danger' : 'primary'} disabled={disabled} aria-busy={action.busy}>

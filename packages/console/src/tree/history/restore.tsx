@@ -51,6 +51,7 @@ export function RestoreDialog({ target, onClose }: { readonly target: Target; re
   return (
     <FormDialog
       wide
+      isUnstoppable
       title={t.restorePath(visible(target.path))}
       verb={t.restore}
       danger={Boolean(plan.value?.totals.delete)}

@@ -1,22 +1,48 @@
-// The dialog that reads a selection, says what it holds, and saves it in the format of `corral export`.
+// The dialog that reads a selection, lists its nodes, and saves it in the format of `corral export`.
 
-import { baseName } from '@corral/protocol';
+import type { ExportedNode } from '@corral/api';
+import { absolutePath, baseName } from '@corral/protocol';
 import type { DocumentFormat } from '@corral/shell/export-format';
 import { useState } from 'preact/hooks';
 import { api } from '../../api/client.ts';
-import { formatCount } from '../../format.ts';
+import { formatBytes, formatCount } from '../../format.ts';
 import { t } from '../../strings/transfer.ts';
 import { t as tree } from '../../strings/tree.ts';
 import { FormDialog } from '../../ui/dialog.tsx';
 import { Field } from '../../ui/layout.tsx';
 import { useLoad } from '../../ui/load.ts';
+import { NodeName } from '../../ui/node-name.tsx';
 import { Loaded } from '../../ui/states.tsx';
+import { Extent } from '../../ui/table.tsx';
 import { download } from '../download.ts';
+import { bytesOf } from '../formats.ts';
 import { Skipped } from '../history/plan.tsx';
-import { KeptFields, selectionOf, titleOf } from './selection.tsx';
+import { KeptFields, LostKinds, selectionOf, titleOf } from './selection.tsx';
 import type { SelectionProps } from './selection.tsx';
 
 const formats: Record<DocumentFormat, string> = { json: 'JSON', yaml: 'YAML', ndjson: 'ndjson' };
+const listedMax = 200;
+
+function Contents({ root, nodes }: { readonly root: string; readonly nodes: readonly ExportedNode[] }) {
+  return (
+    <>
+      <strong>{t.inFile(formatCount(nodes.length))}</strong>
+      <ol class="revisions plan scroll" aria-label={tree.nodes} tabIndex={0}>
+        {nodes.slice(0, listedMax).map((node) => (
+          <li>
+            <div class="row">
+              <code class="wraps grow">
+                <NodeName text={absolutePath(root, node.path)} />
+              </code>
+              <span class="muted">{formatBytes(bytesOf(node).length)}</span>
+            </div>
+          </li>
+        ))}
+      </ol>
+      {nodes.length > listedMax && <Extent count={listedMax} total={nodes.length} />}
+    </>
+  );
+}
 
 export function ExportDialog(props: SelectionProps) {
   const { path } = props.node;
@@ -32,6 +58,7 @@ export function ExportDialog(props: SelectionProps) {
   };
   return (
     <FormDialog
+      wide
       title={titleOf(tree.export, props)}
       verb={tree.download}
       disabled={!found.value}
@@ -49,8 +76,9 @@ export function ExportDialog(props: SelectionProps) {
       <Loaded of={found}>
         {(value) => (
           <>
-            <p>{t.inFile(formatCount(value.nodes.length))}</p>
+            <Contents root={path} nodes={value.nodes} />
             {value.skippedTotal > 0 && <Skipped {...value} summary={t.skipped} />}
+            <LostKinds />
           </>
         )}
       </Loaded>

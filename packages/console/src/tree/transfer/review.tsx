@@ -12,7 +12,9 @@ import { FormDialog } from '../../ui/dialog.tsx';
 import { Field, Notice } from '../../ui/layout.tsx';
 import { useLoad } from '../../ui/load.ts';
 import { Loaded } from '../../ui/states.tsx';
+import { RestoreHint } from '../dialogs.tsx';
 import { Skipped, Steps } from '../history/plan.tsx';
+import { LostKinds } from './selection.tsx';
 
 interface ReviewProps {
   readonly title: ComponentChildren;
@@ -36,8 +38,9 @@ export function Review({ title, change, next, confirmation, alternative, onBack,
     try {
       await api('POST /subtree/apply', { body: { change, plan: plan.value!.id } });
     } catch (error) {
-      // A new plan shows the conflicting change, or the steps that remain.
+      // A new plan shows the conflicting change, or the steps that remain. It needs its own confirmation.
       setFailures(failures + 1);
+      setTyped('');
       throw error;
     }
     go(linkWith({ path: next }));
@@ -47,6 +50,7 @@ export function Review({ title, change, next, confirmation, alternative, onBack,
   return (
     <FormDialog
       wide
+      isUnstoppable
       {...{ title, danger, onBack, onClose }}
       verb={tree[change.action]}
       disabled={!isReady}
@@ -58,6 +62,8 @@ export function Review({ title, change, next, confirmation, alternative, onBack,
             {value.steps.length === 0 ? <p>{t.nothingToDo}</p> : <Steps {...value} isBrief />}
             {value.skippedTotal > 0 && <Skipped {...value} summary={t.skipped} />}
             {value.ephemerals > 0 && <Notice tone="warn">{t.ephemerals(formatCount(value.ephemerals))}</Notice>}
+            {(change.action === 'copy' || change.action === 'move') && value.totals.create > 0 && <LostKinds />}
+            {change.action === 'delete' && <RestoreHint />}
           </>
         )}
       </Loaded>

@@ -1,7 +1,9 @@
 // The shared parts of the dialogs for export, import, copy, move and delete.
 
+import { remote } from '../../api/client.ts';
 import { formatCount } from '../../format.ts';
 import { t } from '../../strings/transfer.ts';
+import { Notice } from '../../ui/layout.tsx';
 import { NodeName } from '../../ui/node-name.tsx';
 import type { NodeDialogProps } from '../editor.tsx';
 
@@ -18,6 +20,8 @@ export const titleOf = (verb: string, { node, names }: SelectionProps) => (
     <NodeName text={node.path} />
   </>
 );
+
+export const LostKinds = () => (remote() ? <Notice tone="warn">{t.lostKinds}</Notice> : null);
 
 export interface Kept {
   readonly acl: boolean;
