@@ -1,5 +1,6 @@
 import { connect } from '@corral/client';
 import { accessPath } from '@corral/core';
+import { perms } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
 import { backends, serverWith } from './backends.ts';
 import { apiServer } from './http.ts';
@@ -49,12 +50,23 @@ describe('the history routes', () => {
       stat: { numChildren: 1 },
     });
     await zk.setAcl('/a', 'readOnly');
-    // A client learns of a missing permission only when it writes.
-    const refused =
-      backend === 'local'
-        ? http.problem('GET /history/restore', { query })
-        : http.problem('POST /history/restore', await planned());
-    expect((await refused).code).toBe('NoAuth');
+    expect((await http.problem('GET /history/restore', { query })).code).toBe('NoAuth');
+  });
+
+  it.each(backends)('refuse a plan with one forbidden step, unless it restores that ACL too: %s', async (backend) => {
+    await using server = await serverWith(backend, writable);
+    await using zk = await connect(`127.0.0.1:${server.port}`);
+    const mark = async () => ({ path: '/a', at: `0x${(await zk.set('/a', '')).mzxid.toString(16)}` });
+    await createAll(await server.wire(), ['/a', '/a/b', '/a/z', '/a/z/last'], '');
+    const open = await mark();
+    await zk.setAcl('/a/z', [{ scheme: 'world', id: 'anyone', perms: perms.read | perms.delete | perms.admin }]);
+    const closed = await mark();
+    await zk.multi().delete('/a/b').delete('/a/z/last').commit();
+    const refused = await server.http.problem('GET /history/restore', { query: closed });
+    expect(refused).toMatchObject({ code: 'NoAuth', path: '/a/z/last' });
+    const { id } = await server.http.call('GET /history/restore', { query: open });
+    await server.http.call('POST /history/restore', { body: { ...open, plan: id } });
+    expect(await zk.exists('/a/z/last')).not.toBeNull();
   });
 
   it('hide what the ACLs of that time, the present ACLs or console.mask hide', async () => {

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { ProblemError } from '@corral/api';
 import type { TopicName } from '@corral/api';
 import { formatZxid, limits } from '@corral/protocol';
-import { aclEntryJson, statJson } from '@corral/server/console';
+import { aclEntryJson, statJson, tryOutPlan } from '@corral/server/console';
 import type { Feed, HistoryAccess, RemoteCluster, TreeAccess } from '@corral/server/console';
 import { observed } from '@corral/server/history';
 import { fileProblem } from '../../lib/exit-codes.ts';
@@ -16,7 +16,7 @@ import { Link } from './link.ts';
 import type { LinkOptions } from './link.ts';
 import { Monitor } from './monitor.ts';
 import { NodeFeed } from './node-feed.ts';
-import { Requests, kindOf, orAbsent } from './requests.ts';
+import { Requests, kindOf } from './requests.ts';
 import { Searches } from './search.ts';
 import { spaceOf } from './space.ts';
 import { Walk } from './walk.ts';
@@ -82,7 +82,7 @@ export class Cluster implements RemoteCluster {
       kindOf: (_, stat) => ({ kind: kindOf(stat) }),
       acl,
       async peek(path) {
-        const stat = await orAbsent(requests.stat(path));
+        const stat = await requests.scanStat(path, signal);
         if (stat === 'missing') return undefined;
         // The permission ADMIN suffices for getACL.
         return stat === 'closed' ? (await acl(path)).stat : statJson(stat);
@@ -98,7 +98,8 @@ export class Cluster implements RemoteCluster {
   }
 
   #past(signal: AbortSignal): HistoryAccess {
-    const [open, { link }] = [this.#history, this];
+    const [open, { link, isWritable }] = [this.#history, this];
+    const live = (bytesMax: number) => writerTree(this.#requests, '', bytesMax, signal);
     let files: Files;
     return {
       async archive() {
@@ -116,12 +117,14 @@ export class Cluster implements RemoteCluster {
       labels: () => files.labels,
       // The operator can read these files anyway.
       policy: () => ({ seesName: () => true, mayRead: () => true }),
-      live: (bytesMax) => writerTree(this.#requests, '', bytesMax, signal),
-      async checkPlan({ goal, live }, archive) {
+      live,
+      async checkPlan(plan, archive) {
         const task = { client: await link.client(), call: {} };
-        await checkSameEnsemble(task, archive, goal, live).catch((error: unknown) =>
+        await checkSameEnsemble(task, archive, plan.goal, plan.live).catch((error: unknown) =>
           Promise.reject(link.problemOf(error)),
         );
+        // A server logs even a dry run, so a read-only console shows the plan unchecked.
+        if (isWritable) await tryOutPlan(plan, live(0), signal);
       },
     };
   }

@@ -1,7 +1,9 @@
 // Runs the console until it is interrupted. Its clusters are that of the command line, and the saved contexts.
 
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
 import { formatHostPort } from '@corral/protocol';
-import { startConsole } from '@corral/server/console';
+import { startConsole, usesInternals } from '@corral/server/console';
 import { checkedContext, readContexts } from '../../connection/contexts.ts';
 import { serversOf } from '../../connection/servers.ts';
 import { resolveTarget } from '../../connection/target.ts';
@@ -26,6 +28,8 @@ const defaultPort = 8181;
 
 export async function serve(invocation: Invocation<ConsoleFlags>): Promise<void> {
   const { globals, context } = invocation;
+  // By default, the garbage of a scan grows the heap to four times the size of the child lists that it holds.
+  if (usesInternals()) setFlagsFromString('--heap-growing-percent=30');
   const first = await firstCluster(invocation);
   const clusters = [first, ...(await savedClusters(invocation)).filter(({ name }) => name !== first.name)];
   try {
@@ -41,10 +45,22 @@ export async function serve(invocation: Invocation<ConsoleFlags>): Promise<void>
     context.stderr.write(line(`Console for ${first.name}, ${mode}. Keep this address private; Ctrl-C stops it.`));
     await report(context, globals.output, { value, rows: [value], text: () => line(server.url) });
     await aborted(interrupted);
-    await server.close();
+    await finishWrites(server.writes, invocation).finally(() => server.close());
   } finally {
     await Promise.all(clusters.map(({ link }) => link.close()));
   }
+}
+
+/** Waits for all writes, and throws if one has failed. */
+async function finishWrites(writes: ReadonlySet<Promise<unknown>>, { context }: Invocation<ConsoleFlags>) {
+  if (writes.size > 0) warn(context, 'waiting for a subtree write to finish; Ctrl-C again leaves it half done');
+  const results: PromiseSettledResult<unknown>[] = [];
+  while (writes.size > 0) {
+    results.push(...(await Promise.allSettled(writes)));
+    // Lets the responses go out.
+    await setImmediate();
+  }
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
 async function listen(clusters: readonly Cluster[], { flags: { port }, context }: Invocation<ConsoleFlags>) {

@@ -39,6 +39,11 @@ export interface ConsoleOptions extends Pick<TreeCall, 'onError'> {
   readonly port: number;
 }
 
+interface ConsoleServer extends AdminServer {
+  /** The subtree writes in progress. Closing the cluster's session would leave them half done. */
+  readonly writes: ReadonlySet<Promise<unknown>>;
+}
+
 interface RemoteCall extends TreeCall {
   readonly caller: TokenCaller;
   readonly cluster: RemoteCluster;
@@ -47,14 +52,14 @@ interface RemoteCall extends TreeCall {
 const clusterParameter = 'cluster';
 
 /** Resolves to the server, whose URL includes the token. */
-export async function startConsole({ clusters, port, onError }: ConsoleOptions): Promise<AdminServer> {
-  const [callers, scans] = [new TokenCallers(), new Scans()];
+export async function startConsole({ clusters, port, onError }: ConsoleOptions): Promise<ConsoleServer> {
+  const [callers, scans, writes] = [new TokenCallers(), new Scans(), new Set<Promise<unknown>>()];
   const app = await buildApp({ onError, badAddress }, '/commands');
   app.addHook('onRequest', (request, _, done) => done(hostRefusal(request)));
   app.get('/', (request, reply) => reply.redirect(linkTo(consolePath, request)));
   serveUi(app, () => undefined);
   await serveRoutes<RemoteCall>(app, {
-    handlers: handlersOf(callers, clusters),
+    handlers: trackingWrites(handlersOf(callers, clusters), writes),
     parameters: [csrfParameter, clusterParameter],
     callOf(_, exchange) {
       const { request } = exchange.reply;
@@ -71,7 +76,7 @@ export async function startConsole({ clusters, port, onError }: ConsoleOptions):
     onError,
   });
   const server = await listen(app, '127.0.0.1', port);
-  return { ...server, url: `${server.url}${consolePath}#token=${callers.token}` };
+  return { ...server, writes, url: `${server.url}${consolePath}#token=${callers.token}` };
 }
 
 /** After DNS rebinding, a page still sends its own host name. */
@@ -79,6 +84,19 @@ function hostRefusal({ headers }: FastifyRequest): Refusal | undefined {
   const host = hostNameOf(headers.host ?? '');
   if (host === 'localhost' || isLoopbackAddress(host)) return undefined;
   return new Refusal(403, 'Unknown host: corral console answers only at 127.0.0.1 and localhost; use an SSH tunnel');
+}
+
+function trackingWrites(handlers: Handlers<RemoteCall>, writes: Set<Promise<unknown>>): Handlers<RemoteCall> {
+  const track = <T>(result: T | Promise<T>): Promise<T> => {
+    const write = Promise.resolve(result);
+    writes.add(write);
+    return write.finally(() => writes.delete(write));
+  };
+  return {
+    ...handlers,
+    'POST /subtree/apply': (request, call) => track(handlers['POST /subtree/apply'](request, call)),
+    'POST /history/restore': (request, call) => track(handlers['POST /history/restore'](request, call)),
+  };
 }
 
 function needsServer(): never {
