@@ -1,22 +1,49 @@
-// An operator's tasks in `corral console`, on three Apache servers with TLS and a login that allow only `srvr`.
+// An operator's tasks in `corral console`, on three Apache servers that Kafka and Dubbo use.
 
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { expect, test } from 'vitest';
+import { Dialogue } from '../../compat/clients/dialogue.ts';
 import { makeCertificates } from '../../compat/security/openssl.ts';
+import { jvmFlags, systems } from '../../compat/systems/systems.ts';
+import { dubboClasspath, dubboFlags } from '../../harness/dubbo.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
-import { prepareEnsemble } from '../../harness/fixtures.ts';
+import { prepareEnsemble, step } from '../../harness/fixtures.ts';
+import { javaCompile, mavenInstall } from '../../harness/install.ts';
 import { asset, corral } from '../../harness/places.ts';
 import { freePorts } from '../../harness/ports.ts';
-import { run } from '../../harness/process.ts';
+import { run, stop } from '../../harness/process.ts';
 import type { Tab } from '../tab.ts';
 import { startConsole } from './console.ts';
 
-async function operate(tab: Tab, ensemble: Ensemble): Promise<void> {
+/** Returns the port of the Dubbo provider. */
+async function startApplications(ensemble: Ensemble): Promise<number> {
+  const [{ dir, connectString }, [provider, ...brokers]] = [ensemble, await freePorts(3)];
+  const java = async (name: string, jars: string, flags: readonly string[], args: string[], lines: string[]) => {
+    const classpath = await javaCompile(asset(`tests/compat/systems/restore/${name}.java`), jars);
+    const dialogue = new Dialogue(['java', [...flags, '-cp', classpath, name, ...args]]);
+    for (const line of lines) expect(await dialogue.send(line, /@result .*\n/)).toContain('@result ok');
+  };
+  const kafka = join(await mavenInstall('kafka', systems.find(({ name }) => name === 'Kafka')!.artifacts), '*');
+  const args = [`${connectString}/kafka`, join(dir, 'kafka'), brokers.map((port) => `127.0.0.1:${port}`).join()];
+  await java('Brokers', kafka, jvmFlags, args, ['start 0', 'start 1', 'create orders']);
+  await java(
+    'Routing',
+    await dubboClasspath(),
+    dubboFlags(dir),
+    [ensemble.member(1).connectString],
+    [`provide ${provider}`],
+  );
+  return provider;
+}
+
+async function operate(tab: Tab, name: string, ensemble: Ensemble, provider: number): Promise<void> {
   await using zk = await connect(ensemble.member(1).connectString, { sessionTimeout: 120_000, callTimeout: 120_000 });
   tab.expect(/status of (404|503)/);
+  await tab.sees(`:${provider}`, 'main');
+  await tab.screenshot(`remote-${name}-services`);
+
   const [path, value] = ['/kafka/config/topics/orders', `{"version":1,"config":{"retention.ms":"${Date.now()}"}}`];
-  await zk.create(path, '{}', { parents: 'persistent' });
   await tab.visit(`tree?path=${path}`);
   await tab.button('Edit').click();
   await tab.edit(value);
@@ -27,7 +54,7 @@ async function operate(tab: Tab, ensemble: Ensemble): Promise<void> {
   await tab.visit('tree?path=/kafka/config&view=history');
   await tab.button('Restore /kafka/config/topics').click();
   await tab.sees('create: 2', 'dialog');
-  await tab.screenshot('remote-restore');
+  await tab.screenshot(`remote-${name}-restore`);
   await tab.button('Restore').click();
   await tab.page.getByRole('dialog').waitFor({ state: 'detached' });
   await zk.sync();
@@ -37,10 +64,10 @@ async function operate(tab: Tab, ensemble: Ensemble): Promise<void> {
   await tab.sees('3 of 3 voters');
   await ensemble.stop('SIGKILL', 3);
   for (const text of ['2 of 3 voters', 'Degraded', /server 3 .* is unreachable/]) await tab.sees(text);
-  await tab.screenshot('remote-down');
+  await tab.screenshot(`remote-${name}-down`);
 }
 
-test('an operator edits a value, restores a subtree and sees a member go down', async () => {
+test('an operator finds a provider, edits a value, restores a subtree and sees a member go down', async () => {
   const ensemble = await prepareEnsemble(3, { kind: 'apache', portInLine: true });
   const [{ dir, members }, securePorts] = [ensemble, await freePorts(3)];
   await makeCertificates(dir);
@@ -53,7 +80,6 @@ test('an operator edits a value, restores a subtree and sees a member go down', 
       secureClientPortAddress: '127.0.0.1',
       serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
       'admin.enableServer': false,
-      '4lw.commands.whitelist': 'srvr',
       'fips-mode': false,
       'ssl.keyStore.location': join(dir, 'server.pem'),
       'ssl.trustStore.location': join(dir, 'ca.pem'),
@@ -61,8 +87,7 @@ test('an operator edits a value, restores a subtree and sees a member go down', 
       'java.security.auth.login.config': asset('tests/compat/clients/corral/jaas.conf'),
     };
   await ensemble.start();
-  // The first transaction creates the log that --data-dir needs.
-  await (await connect(members[0].connectString, { sessionTimeout: 120_000, timeout: 120_000 })).close();
+  const provider = await startApplications(ensemble);
   const env = { CORRAL_CONFIG: join(dir, 'contexts.json'), PASSWORD: 'secret' };
   const login = [
     '--user',
@@ -80,12 +105,33 @@ test('an operator edits a value, restores a subtree and sees a member go down', 
     [corral, 'context', 'add', 'secure', securePorts.map((port) => `127.0.0.1:${port}`).join(), ...login],
     { env },
   );
-  const { open } = await startConsole(['--context', 'secure', '--write', '--data-dir', members[0].dataDir], env);
-  const tab = await open('tree');
-  await operate(tab, ensemble);
-  await tab.sees('need mntr');
-  await tab.page.emulateMedia({ colorScheme: 'dark' });
-  await tab.button('中文').click();
-  await tab.page.setViewportSize({ width: 390, height: 800 });
-  await tab.screenshot('remote-dark-narrow-chinese');
+  const round = (name: string, target: string[], more: (tab: Tab) => Promise<unknown>) =>
+    step(name, async () => {
+      const { open, child } = await startConsole([...target, '--write', '--data-dir', members[0].dataDir], env);
+      const tab = await open('services');
+      await operate(tab, name, ensemble, provider);
+      await more(tab);
+      await tab.page.close();
+      await stop(child);
+    });
+
+  await round('plain', ['-s', ensemble.connectString], async (tab) => {
+    await ensemble.start(3);
+    await tab.sees('3 of 3 voters');
+  });
+  await round('tls', ['--context', 'secure'], async (tab) => {
+    await tab.page.emulateMedia({ colorScheme: 'dark' });
+    await tab.visit('cluster');
+    await tab.screenshot('remote-dark');
+  });
+  for (const member of members.toReversed()) {
+    member.settings = { ...member.settings, '4lw.commands.whitelist': 'srvr' };
+    await member.restart();
+  }
+  await round('srvr', ['-s', ensemble.connectString], async (tab) => {
+    await tab.sees('need mntr');
+    await tab.button('中文').click();
+    await tab.page.setViewportSize({ width: 390, height: 800 });
+    await tab.screenshot('remote-narrow-chinese');
+  });
 });
