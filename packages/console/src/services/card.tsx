@@ -25,7 +25,7 @@ const entriesMax = 500;
 
 function addressOf({ name, instance }: Registration): string {
   if (!instance?.address) return name;
-  const [{ url, address: host }, port] = [instance, instance.port ?? instance.sslPort];
+  const [{ url }, host, port] = [instance, instance.address, instance.port ?? instance.sslPort];
   return (
     url?.split('/', 3).join('/') ??
     (port === null ? host : formatHostPort({ host: host.replace(/^\[|\]$/g, ''), port }))
