@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect } from 'vitest';
+import { afterAll, expect, onTestFinished } from 'vitest';
 import { freePort } from '../../harness/ports.ts';
 import { run } from '../../harness/process.ts';
 import { startUntil } from '../background.ts';
@@ -40,12 +40,22 @@ export async function startDev(cwd: string, ...corral: string[]): Promise<DevSer
   return { ...(await startUntil([...corral, 'dev', '--port', port], ready, { cwd })), address: `127.0.0.1:${port}` };
 }
 
-export async function expectConsole({ output }: DevServer): Promise<void> {
+export async function expectConsole({ output }: Background): Promise<void> {
   const [page] = /http:\S+\/ui\//.exec(output)!;
   const html = await (await fetch(page)).text();
   const assets = [...html.matchAll(/"(\.\/assets\/[^"]+)"/g)].map(([, path]) => new URL(path, page));
   expect(assets, html).not.toEqual([]);
   for (const asset of assets) expect((await fetch(asset)).status, asset.href).toBe(200);
+}
+
+export async function expectRemoteConsole(corral: string, { address }: DevServer): Promise<void> {
+  const printed = /(http:\S+)\/ui\/#token=(\S+)\n/;
+  const running = await startUntil([corral, 'console', '-s', address, '--port', '0'], [printed], {});
+  onTestFinished(running.close);
+  await expectConsole(running);
+  const [, origin, token] = printed.exec(running.output)!;
+  const found = await fetch(`${origin}/api/v1/search?regex=quota$`, { headers: { authorization: `Bearer ${token}` } });
+  expect(await found.json()).toHaveProperty('scanned');
 }
 
 export async function expectLock(corral: string, { address }: DevServer): Promise<void> {

@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { run } from '../../harness/process.ts';
 import { expectKerberosLogin } from '../kerberos.ts';
 import { expectReadmeLock } from './libraries.ts';
-import { emptyProject, expectConsole, npm, read, startDev } from './project.ts';
+import { emptyProject, expectConsole, expectRemoteConsole, npm, read, startDev } from './project.ts';
 import { packages, packed } from './tarballs.ts';
 
 /** About 1.5 times the actual sizes, so that only a packaging mistake fails. */
@@ -24,6 +24,7 @@ test('the command serves the console and Kerberos, and the libraries take a lock
   const dev = await startDev(project, join(project, 'node_modules/.bin/corral'));
   onTestFinished(dev.close);
   await expectConsole(dev);
+  await expectRemoteConsole(join(project, 'node_modules/.bin/corral'), dev);
   await expectReadmeLock(project, '@corral/', dev);
   await expectKerberosLogin(join(project, 'node_modules/.bin/corral'));
 });
