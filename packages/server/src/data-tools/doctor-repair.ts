@@ -72,7 +72,7 @@ export async function tidyUp(
   directories: DataDirectories,
   { dryRun }: { readonly dryRun: boolean },
 ): Promise<string[]> {
-  const unlock = await lockDataDirs([directories.dataDir, directories.dataLogDir ?? directories.dataDir]);
+  const unlock = await lockDataDirs([directories.dataDir, directories.dataLogDir ?? directories.dataDir], { dryRun });
   try {
     const { snapDir, logDir } = directoriesOf(directories);
     const files = new NodeFiles();

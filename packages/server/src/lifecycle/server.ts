@@ -99,12 +99,13 @@ export class CorralServer {
     chooseInternals(config.nodeInternals);
     await checkPortsAreFree(loaded); // before anything is written
     ensureDirs(config);
-    const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], (dir) =>
-      logger.warn(
-        { dir },
-        'cannot lock the data directory against a second server: the file system does not support sockets',
-      ),
-    );
+    const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], {
+      unlocked: (dir) =>
+        logger.warn(
+          { dir },
+          'cannot lock the data directory against a second server: the file system does not support sockets',
+        ),
+    });
     let server: CorralServer | undefined;
     try {
       await security.checkKerberos();

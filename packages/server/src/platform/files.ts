@@ -48,7 +48,7 @@ export function syncDirectorySync(dir: string): void {
 const renameBackoffMs = [10, 20, 40, 80, 160, 320, 640];
 const isInUse = (error: unknown): boolean => isWindows() && hasCode(error, 'EPERM', 'EACCES', 'EBUSY');
 
-/** Renames a file, and replaces `to` even if it is open. */
+/** Renames a file. A data file at `to` is replaced even if it is open. */
 export async function renameFile(from: string, to: string): Promise<void> {
   for (const ms of renameBackoffMs) {
     try {
@@ -73,12 +73,20 @@ export function renameFileSync(from: string, to: string): void {
   replaceOpenFile(from, to);
 }
 
+/** Startup deletes the files with this prefix. */
+export const temporaryPrefix = '.tmp-';
+
+const versionDir = 'version-2';
+const isDataFile = (file: string): boolean =>
+  [dirname(file), dirname(dirname(file))].some((dir) => basename(dir) === versionDir) &&
+  fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
+
 /**
- * Windows cannot replace an open file, such as a log that a backup reads, but it can rename one. This takes two steps,
- * so the old file gets a name that no cleanup deletes after a crash.
+ * Windows cannot replace an open file, such as a log that a backup reads, but it can rename one. That is not atomic, so
+ * it is limited to the files that `recoverReplacedFiles` covers.
  */
 function replaceOpenFile(from: string, to: string): void {
-  if (fs.statSync(to, { throwIfNoEntry: false })?.isFile() !== true) return fs.renameSync(from, to);
+  if (!isDataFile(to)) return fs.renameSync(from, to);
   const old = join(dirname(to), `replaced-${basename(to)}.${randomUUID()}`);
   fs.renameSync(to, old);
   try {
@@ -87,9 +95,39 @@ function replaceOpenFile(from: string, to: string): void {
     fs.renameSync(old, to);
     throw error;
   }
+  discard(old);
+}
+
+/** An open file may resist deletion. Under its present name, it would be restored once its successor is purged. */
+function discard(old: string): void {
+  const temporary = join(dirname(old), temporaryPrefix + basename(old));
+  fs.renameSync(old, temporary);
   try {
-    fs.unlinkSync(old);
+    fs.unlinkSync(temporary);
   } catch (error) {
     if (!isInUse(error)) throw error;
+  }
+}
+
+/** After a crash in `replaceOpenFile`, restores the old file unless the new one is in place. Needs the data lock. */
+export function recoverReplacedFiles(dataDir: string): void {
+  const top = join(dataDir, versionDir);
+  const subdirs = entriesOf(top).filter((entry) => entry.isDirectory());
+  for (const dir of [top, ...subdirs.map(({ name }) => join(top, name))])
+    for (const { name } of entriesOf(dir)) {
+      const original = /^replaced-(.+)\.[\da-f-]{36}$/.exec(name)?.[1];
+      if (original === undefined) continue;
+      if (fs.existsSync(join(dir, original))) discard(join(dir, name));
+      else renameFileSync(join(dir, name), join(dir, original));
+      syncDirectorySync(dir);
+    }
+}
+
+function entriesOf(dir: string): fs.Dirent[] {
+  try {
+    return fs.readdirSync(dir, { withFileTypes: true });
+  } catch (error) {
+    if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'EPERM')) return []; // lost+found, for example
+    throw error;
   }
 }

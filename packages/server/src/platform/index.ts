@@ -2,7 +2,16 @@
 
 export { defaultEditor, findCommand, invocationOf, shellInvocation } from './commands.ts';
 export type { Invocation } from './commands.ts';
-export { durableWriteFlag, renameFile, renameFileSync, syncDirectory, syncDirectorySync, syncFlags } from './files.ts';
+export {
+  durableWriteFlag,
+  recoverReplacedFiles,
+  renameFile,
+  renameFileSync,
+  syncDirectory,
+  syncDirectorySync,
+  syncFlags,
+  temporaryPrefix,
+} from './files.ts';
 export { makePrivateDirectory, newFileMode, newFileModeSync, protectSecret } from './permissions.ts';
 export { describeProcess, hasLostParent, isAlive, startTicksOf } from './processes.ts';
 export { acceptStopRequests, acceptsStopRequests, apartFromTerminal, killTree, requestStop } from './signals.ts';

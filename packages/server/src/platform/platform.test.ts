@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { DataDirInUse, dataDirHolder, lockDataDir } from '../storage/data-lock.ts';
+import { DataDirInUse, dataDirHolder, lockDataDir, lockDataDirs } from '../storage/data-lock.ts';
 import {
   describeProcess,
   invocationOf,
@@ -61,17 +61,76 @@ describe.each(['as it is', 'without /proc'])('this system %s', (variant) => {
   });
 });
 
+/** Creates the files `new` and `old`, which contain their names. */
+function pairIn(subdir: string): string[] {
+  fs.mkdirSync(join(dir, subdir), { recursive: true });
+  for (const name of ['new', 'old']) fs.writeFileSync(join(dir, subdir, name), name);
+  return ['new', 'old'].map((name) => join(dir, subdir, name));
+}
+
 test.each([renameFile, renameFileSync])(
-  '%o replaces an open file, whose reader keeps the old bytes',
+  '%o replaces an open data file, whose reader keeps the old bytes',
   async (rename) => {
-    for (const name of ['old', 'new']) fs.writeFileSync(join(dir, name), name);
-    const reader = fs.openSync(join(dir, 'old'), 'r');
-    await Promise.resolve(rename(join(dir, 'new'), join(dir, 'old')));
-    expect([reader, join(dir, 'old')].map((file) => fs.readFileSync(file, 'utf8'))).toEqual(['old', 'new']);
+    const [from, to] = pairIn('version-2');
+    const reader = fs.openSync(to, 'r');
+    await Promise.resolve(rename(from, to));
+    expect([reader, to].map((file) => fs.readFileSync(file, 'utf8'))).toEqual(['old', 'new']);
     fs.closeSync(reader);
-    expect(fs.readdirSync(dir)).toEqual(['old']);
+    expect(fs.readdirSync(join(dir, 'version-2'))).toEqual(['old']);
   },
 );
+
+/** Replaces a file that Windows can neither overwrite nor delete, and crashes after a number of renames. */
+function replaceOnWindows(from: string, to: string, renames: number): void {
+  const { renameSync } = fs;
+  const fail = (code: string): never => {
+    throw Object.assign(new Error(code), { code });
+  };
+  let done = 0;
+  vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+  vi.spyOn(Atomics, 'wait').mockReturnValue('timed-out');
+  vi.spyOn(fs, 'unlinkSync').mockImplementation(() => fail('EBUSY'));
+  vi.spyOn(fs, 'renameSync').mockImplementation((source, target) => {
+    if (fs.existsSync(target)) fail('EPERM');
+    if (done++ >= renames) fail('crash');
+    renameSync(source, target);
+  });
+  try {
+    renameFileSync(from, to);
+  } finally {
+    vi.restoreAllMocks();
+  }
+}
+
+describe.each(['version-2', 'version-2/history'])('an open file in %s on Windows', (subdir) => {
+  const restart = async () => (await lockDataDirs([dir]))();
+
+  test.each([
+    [0, 'old'],
+    [1, 'old'],
+    [2, 'new'],
+  ])('survives a crash after %i renames', async (renames, content) => {
+    const [from, to] = pairIn(subdir);
+    expect(() => replaceOnWindows(from, to, renames)).toThrow('crash');
+    await restart();
+    expect(fs.readFileSync(to, 'utf8')).toBe(content);
+    expect(fs.readdirSync(join(dir, subdir)).join()).not.toContain('replaced');
+  });
+
+  test('does not come back after its successor is deleted', async () => {
+    const [from, to] = pairIn(subdir);
+    replaceOnWindows(from, to, Infinity);
+    fs.rmSync(to);
+    await restart();
+    expect(fs.existsSync(to)).toBe(false);
+  });
+});
+
+test('an open file that no start would recover stays in place on Windows', () => {
+  const [from, to] = pairIn('conf');
+  expect(() => replaceOnWindows(from, to, Infinity)).toThrow('EPERM');
+  expect(fs.readFileSync(to, 'utf8')).toBe('old');
+});
 
 test('a directory can be synced, unless it is missing', async () => {
   await syncDirectory(dir);

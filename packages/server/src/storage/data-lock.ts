@@ -12,7 +12,7 @@ import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isListening, isUnbound, openSocketDir, startTicksOf } from '../platform/index.ts';
+import { isListening, isUnbound, openSocketDir, recoverReplacedFiles, startTicksOf } from '../platform/index.ts';
 import type { SocketDir } from '../platform/index.ts';
 import { errorCode, temporaryName } from './node-files.ts';
 
@@ -56,18 +56,26 @@ export async function lockDataDir(dir: string): Promise<(() => void) | undefined
   throw new DataDirInUse(dir);
 }
 
-/** Locks all directories or none. Calls `unlocked` for each one that does not support locking. */
+interface LockOptions {
+  /** Called for each directory that does not support locking. */
+  readonly unlocked?: (dir: string) => void;
+  /** Skips the recovery. */
+  readonly dryRun?: boolean;
+}
+
+/** Locks all directories or none, and recovers the files that the last holder was replacing. */
 export async function lockDataDirs(
   dirs: readonly string[],
-  unlocked: (dir: string) => void = () => undefined,
+  { unlocked, dryRun = false }: LockOptions = {},
 ): Promise<() => void> {
   const releases: (() => void)[] = [];
   const releaseAll = (): void => releases.forEach((release) => release());
   try {
     for (const dir of new Set(dirs.map((name) => fs.realpathSync(name)))) {
       const release = await lockDataDir(dir);
-      if (release === undefined) unlocked(dir);
+      if (release === undefined) unlocked?.(dir);
       else releases.push(release);
+      if (!dryRun) recoverReplacedFiles(dir);
     }
     return releaseAll;
   } catch (error) {

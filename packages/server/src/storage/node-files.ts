@@ -13,6 +13,7 @@ import {
   renameFileSync,
   syncDirectorySync,
   syncFlags,
+  temporaryPrefix,
 } from '../platform/index.ts';
 import { snapshotChunks } from './snapshot-chunks.ts';
 
@@ -163,9 +164,8 @@ export class NodeFiles implements Files {
 /** A name in the directory of `file` that neither Corral nor Apache treats as a data file. */
 export const temporaryName = (file: string): string =>
   path.join(path.dirname(file), `${temporaryPrefix}${path.basename(file)}.${randomBytes(4).toString('hex')}`);
-export const temporaryPrefix = '.tmp-';
 
-export { errorCode };
+export { errorCode, temporaryPrefix };
 
 /** Undefined if there is no such file. */
 export async function statOf(file: string): Promise<fs.Stats | undefined> {
