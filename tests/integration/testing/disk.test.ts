@@ -4,8 +4,9 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startEnsemble, startServer } from '../../../packages/testing/src/index.ts';
+import { tempDir } from '../../harness/fixtures.ts';
 
 describe('a server with files', () => {
   it('removes its temporary data directory on close', async () => {
@@ -75,6 +76,19 @@ describe('a server with files', () => {
     await server.restart({ wipe: true });
     expect(server.dump()).toEqual({});
     rmSync(storage, { recursive: true });
+  });
+
+  it('does not wipe the directory that an earlier release took its path for', async () => {
+    const dir = tempDir();
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    await (await startServer({ storage: join(dir, 'a\temp') })).close();
+    await using server = await startServer({ storage: join(dir, 'a\\temp') });
+    await using zk = await server.connect();
+    await zk.create('/a');
+    await expect(server.restart({ wipe: true })).rejects.toThrow('pass that absolute path');
+    await server.start();
+    expect(Object.keys(server.dump())).toEqual(['/a']);
   });
 
   it('rejects features that need in-memory storage', async () => {

@@ -7,6 +7,8 @@ import { dirname, join } from 'node:path';
 import { connect, digestMd5 } from '@corral/client';
 import { loadConfig, startServer } from '@corral/server';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { corral as command } from '../../../harness/places.ts';
+import { run } from '../../../harness/process.ts';
 import { corralBesideServer } from '../corral.ts';
 import { membersIn } from '../../../../packages/cli/src/commands/kubernetes/mounted.ts';
 import { askPeer, serveState } from '../../../../packages/cli/src/commands/kubernetes/peers.ts';
@@ -102,6 +104,13 @@ describe('the start of a pod', () => {
       connect(`127.0.0.1:${server.port}`, { sasl: digestMd5({ username, password }) });
     await (await logIn('bob', password)).close();
     await expect(logIn('evil', 'y')).rejects.toMatchObject({ code: 'AuthFailed' });
+  });
+
+  it('names a security setting in JAVA_TOOL_OPTIONS as a reason to refuse', async () => {
+    put({ 'etc/zoo.cfg': 'tickTime=invalid' }); // no server starts, even if the variable is overlooked
+    const args = [command, 'kubernetes', 'start', 'zk-1', '--config=etc', '--data-dir=data', '--keys=keys'];
+    const env = { JAVA_TOOL_OPTIONS: '-Dzookeeper.audit.enable=true' };
+    await expect(run(process.execPath, args, { cwd: root, env })).rejects.toThrow('JAVA_TOOL_OPTIONS is not applied');
   });
 
   it.each([
