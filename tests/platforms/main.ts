@@ -2,12 +2,8 @@
 // Arguments select steps; the first one builds the clone.
 
 import { deepEqual, equal, match } from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { get } from 'node:http';
-import type { IncomingMessage } from 'node:http';
 import { join, resolve } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { messageOf } from '../harness/errors.ts';
 import { freePort, freePorts } from '../harness/ports.ts';
 import { run, start, stop } from '../harness/process.ts';
@@ -21,6 +17,21 @@ const admin = `--admin 127.0.0.1:${adminPort}`;
 process.env.CORRAL_SERVER = address;
 mkdirSync('.interop', { recursive: true });
 const work = resolve(mkdtempSync('.interop/steps-'));
+process.env.CORRAL_CONFIG = join(work, 'contexts.json');
+
+/** Runs a command that prints an address and then serves. It gets no shell, because Windows would kill only that. */
+async function whileServing(args: string[], use: (printed: string) => Promise<unknown>): Promise<void> {
+  const child = start(process.execPath, ['packages/cli/bin/corral.js', ...args], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const printed = await until(() => {
+    equal(child.exitCode, null, `corral ${args[0]} has exited`);
+    return child.stdout!.read() as Buffer | null;
+  }, patience);
+  await use(String(printed).trim()).finally(() => stop(child));
+}
+
+const loadsPage = async (url: string): Promise<void> => match(await (await fetch(url)).text(), /<script/);
 
 async function readme(): Promise<void> {
   const page = readFileSync('README.md', 'utf8').replaceAll('\r', '').split('## Features')[0];
@@ -31,18 +42,19 @@ async function readme(): Promise<void> {
     await server.prints(/Corral is running/);
     writeFileSync('hello.mjs', blocks('js')[0].replace('127.0.0.1:2181', address));
     const outputs = [await type('node hello.mjs')];
-    // Without a terminal, nothing can confirm a plan.
-    for (const line of blocks('sh')
+    const lines = blocks('sh')
       .join('')
-      .match(/^corral [^#\n]+/gm)!)
-      outputs.push(
-        await type(line.replace(/ (rm|restore) /, '$&--yes ').replace(/ (history|restore) /, `$&${admin} `)),
-      );
+      .replaceAll(/ (-s|--server) \S+/g, ` -s ${address}`);
+    for (const [line] of lines.matchAll(/^corral [^#\n]+/gm)) {
+      // Without a terminal, nothing can confirm a plan.
+      const typed = line.replace(/ (rm|restore) /, '$&--yes ').replace(/ (history|restore) /, `$&${admin} `);
+      if (line.startsWith('corral console')) await whileServing(line.trim().split(' ').slice(1), loadsPage);
+      else outputs.push(await type(typed));
+    }
     equal(outputs.slice(0, 3).join('').trim(), blocks('text').join('').trim());
     match(outputs[4], /delete/);
     equal((await type('corral get /app')).trim(), 'hello');
-    const [response] = (await once(get(`http://127.0.0.1:${adminPort}/ui/`), 'response')) as [IncomingMessage];
-    match(await text(response), /<script/);
+    await loadsPage(`http://127.0.0.1:${adminPort}/ui/`);
   } finally {
     await type('corral server stop').catch(async (error: unknown) => {
       await stop(server.child);
@@ -103,16 +115,8 @@ async function dev(): Promise<void> {
   for (const flags of [
     ['--port', `${await freePort()}`],
     ['--nodes', '3'],
-  ]) {
-    const child = start(process.execPath, ['packages/cli/bin/corral.js', 'dev', ...flags], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    const servers = await until(
-      () => (child.exitCode === null ? (child.stdout!.read() as Buffer | null) : 'exited'),
-      patience,
-    );
-    await type(`corral -s "${String(servers).trim()}" create /a b`).finally(() => stop(child));
-  }
+  ])
+    await whileServing(['dev', ...flags], (servers) => type(`corral -s "${servers}" create /a b`));
 }
 
 async function ensemble(): Promise<void> {
