@@ -20,6 +20,8 @@ afterEach(() => fs.rmSync(dataDir, { recursive: true, force: true }));
 
 const use = (directory: string): void => fs.cpSync(path.join(golden, directory), dataDir, { recursive: true });
 const at = (name: string): string => path.join(dataDir, 'version-2', name);
+/** The core puts a slash before the name, also on Windows. */
+const listed = (name: string): string => `${at('')}/${name}`;
 const flip = (name: string, offset: number): void => {
   const bytes = fs.readFileSync(at(name));
   bytes[offset] ^= 1;
@@ -53,7 +55,7 @@ describe('diagnosing', () => {
     const before = everyByte();
     const diagnosis = diagnose({ dataDir });
     expect(diagnosis.starts).toBe(false);
-    expect(diagnosis.refused).toMatchObject({ file: at('log.1'), lostFrom: 0x15 });
+    expect(diagnosis.refused).toMatchObject({ file: listed('log.1'), lostFrom: 0x15 });
     expect(describeDiagnosis(diagnosis)).toMatch(/PROBLEM .*log\.1: .*damaged at offset \d+/);
     expect(everyByte()).toEqual(before);
   });
@@ -129,8 +131,8 @@ describe('repairing', () => {
       .filter((name) => name.startsWith('log.'))
       .sort()
       .at(-1)!;
-    fs.writeFileSync(at('newestLog'), at('log.fffff'));
-    expect(diagnose({ dataDir })).toMatchObject({ starts: false, refused: { file: at('log.fffff') } });
+    fs.writeFileSync(at('newestLog'), listed('log.fffff'));
+    expect(diagnose({ dataDir })).toMatchObject({ starts: false, refused: { file: listed('log.fffff') } });
     const { diagnosis, losses } = await repair({ dataDir }, 'x');
     expect(diagnosis.starts).toBe(true);
     expect(losses).toEqual(['transactions from 0xfffff, all that was logged since']);
@@ -150,7 +152,7 @@ describe('repairing', () => {
   ])('logs after a missing one are dropped, in a directory %s', async (_, place) => {
     use('apache-3.8.0-standalone');
     for (const name of ['snapshot.215', 'snapshot.43e', 'snapshot.452', 'log.217']) fs.rmSync(at(name));
-    fs.writeFileSync(at('newestLog'), at('log.453'));
+    fs.writeFileSync(at('newestLog'), listed('log.453'));
     const dir = place(dataDir);
     const plan = await repair({ dataDir: dir }, 'x', { dryRun: true });
     const { actions, losses, diagnosis } = await repair({ dataDir: dir }, 'x');
@@ -162,7 +164,7 @@ describe('repairing', () => {
 
   test('an emptied newest log is given up in a copy whose original is still there', async () => {
     use('apache-3.8.0-standalone');
-    fs.writeFileSync(at('newestLog'), at('log.453'));
+    fs.writeFileSync(at('newestLog'), listed('log.453'));
     const copy = `${dataDir}-copy`;
     fs.cpSync(dataDir, copy, { recursive: true });
     fs.truncateSync(at('log.453').replace(dataDir, copy), 0);
@@ -179,7 +181,7 @@ describe('repairing', () => {
     // The newest log is in another directory, which the operator must specify.
     const elsewhere = fs.mkdtempSync(path.join(tmpdir(), 'corral-elsewhere-'));
     fs.copyFileSync(at('log.453'), path.join(elsewhere, 'log.453'));
-    fs.writeFileSync(at('newestLog'), path.join(elsewhere, 'log.453'));
+    fs.writeFileSync(at('newestLog'), `${elsewhere}/log.453`);
     const before = everyByte();
     expect(await repair({ dataDir }, 'x')).toMatchObject({ actions: [], losses: [], diagnosis: { starts: false } });
     expect(everyByte()).toEqual(before);

@@ -30,7 +30,7 @@ function member(digestError = 0) {
   const digest = { high, low: low + digestError };
   appendRecord(out, header, { kind: 'createSession', timeoutMs: 4000 }, digest);
   fs.writeFileSync(at('log.300000001'), Buffer.concat([logFileHeader(), out.view()]));
-  const small = { acceptedEpoch: '5', currentEpoch: '4', historyId: '7', newestLog: at('log.300000001') };
+  const small = { acceptedEpoch: '5', currentEpoch: '4', historyId: '7', newestLog: `${dirs.logDir}/log.300000001` };
   for (const [name, text] of Object.entries(small)) fs.writeFileSync(at(name), text);
   const aside = { maySetAside: true, asideName: 'damaged-1', settingAside: (): void => undefined };
   const boot = () => bootMember(new NodeFiles(), { ...dirs, ...aside, initializeFile: at('initialize') }, newState);

@@ -145,7 +145,7 @@ describe('a damaged data directory', () => {
     'flipped-length-high-bit',
     'flipped-payload-byte',
   ])('%s is refused with the location and the affected transactions, and nothing is changed', (directory) => {
-    const file = path.join(scratch, 'damaged', directory, 'version-2', 'log.1');
+    const file = `${path.join(scratch, 'damaged', directory, 'version-2')}/log.1`;
     const before = readFileSync(file);
     const refusal = refused(() => load(`damaged/${directory}`));
     expect(refusal.facts).toMatchObject({ file, lostFrom: 0x15, lostBefore: 0x16 });

@@ -22,7 +22,12 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.restoreAllMocks();
-  fs.rmSync(dir, { recursive: true, force: true });
+  try {
+    fs.rmSync(dir, { recursive: true, force: true });
+  } catch (error) {
+    // A failed log stays open, and Windows may then keep its directory.
+    if (process.platform !== 'win32') throw error;
+  }
 });
 
 const diskWith = (options: Partial<LogOptions> = {}): Disk => {
@@ -141,8 +146,11 @@ test('after an error nothing is ever appended again', async () => {
 test('a disk that fails while zeros are written is a failure of the log', async () => {
   const failure = Object.assign(new Error('EIO: i/o error'), { code: 'EIO' });
   let failNow: () => void = () => undefined;
+  const writev = vi.spyOn(fs, 'writev');
   const asked = new Promise<void>((resolve) => {
-    vi.spyOn(fs, 'fdatasync').mockImplementation((_fd: number, done: (error: Error) => void) => {
+    vi.spyOn(fs, 'fdatasync').mockImplementation((fd, done) => {
+      // On Windows and macOS, appends call it too.
+      if (fd === writev.mock.lastCall?.[0]) return done(null);
       failNow = () => done(failure);
       resolve();
     });
@@ -295,10 +303,10 @@ test('a log that was replaced by a copy is rewritten', async () => {
   await append(disk, 1, records(1, 1));
   const look = (): Promise<readonly string[]> => promised((done) => disk.restoreDeleted(done));
   expect(await look()).toEqual([]);
-  fs.copyFileSync(path.join(dir, 'log.1'), path.join(dir, 'copy'));
-  fs.renameSync(path.join(dir, 'copy'), path.join(dir, 'log.1'));
+  fs.renameSync(path.join(dir, 'log.1'), path.join(dir, 'moved'));
+  fs.copyFileSync(path.join(dir, 'moved'), path.join(dir, 'log.1'));
   await append(disk, 2, records(2, 2));
-  expect(await look()).toContain(path.join(dir, 'log.1'));
+  expect(await look()).toContain(`${dir}/log.1`);
   expect(read('log.1').zxids).toEqual([1, 2]);
   await append(disk, 3, records(3, 3));
   await close(disk);

@@ -132,7 +132,7 @@ it.each([
   [{ AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '' }, 'no credentials for S3'],
   [{ AWS_SECRET_ACCESS_KEY: '' }, 'only one of'],
   [{ AWS_S3_ADDRESSING_STYLE: 'host' }, 'auto, path or virtual'],
-  [{ AWS_CA_BUNDLE: devNull }, 'holds no certificate'],
+  [{ AWS_CA_BUNDLE: import.meta.filename }, 'holds no certificate'],
 ])('refuses %o', async (env, message) => {
   const { store } = await bucket([], env);
   await expect(store.list()).rejects.toThrow(message);
