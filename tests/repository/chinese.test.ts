@@ -3,11 +3,13 @@
 
 import { existsSync } from 'node:fs';
 import { readFile, readdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../harness/places.ts';
 
-const guide = (await readdir(join(root, 'docs/guide'), { recursive: true })).map((name) => `docs/guide/${name}`);
+const guide = (await readdir(join(root, 'docs/guide'), { recursive: true })).map(
+  (name) => `docs/guide/${name.replaceAll(sep, '/')}`,
+);
 const glossaryPage = 'docs/glossary.zh-CN.md';
 const pages = ['README.zh-CN.md', glossaryPage, ...guide.filter((name) => name.endsWith('.zh-CN.md'))];
 const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');

@@ -48,7 +48,7 @@ describe('writing a snapshot', () => {
   ] as const)('with compression %s it reads back', async (compression, name) => {
     const written = await write(dir, 0x1f, treeOf(5000), compression);
     expect(fs.readdirSync(dir)).toEqual([name]);
-    expect(written).toEqual({ path: path.join(dir, name), bytes: fs.statSync(written.path).size });
+    expect(written).toEqual({ path: `${dir}/${name}`, bytes: fs.statSync(written.path).size });
     expect(await readSnapshotFile(written.path, nowhere)).toMatchObject({ nodes: 5000, lastZxid: 5 });
   });
 
@@ -100,7 +100,7 @@ test('verifying finds damage, compressed or not, and lets disk errors through', 
   await expect(verifySnapshot(path.join(dir, 'none'))).rejects.toThrow('ENOENT');
 });
 
-const pathsOf = (...names: string[]): string[] => names.map((name) => path.join(dir, name));
+const pathsOf = (...names: string[]): string[] => names.map((name) => `${dir}/${name}`);
 
 describe('purging', () => {
   const prepare = async (): Promise<void> => {
