@@ -104,7 +104,9 @@ const commands = () =>
     const holder = new Job('corral lock /l -- node -e "console.log(1234);setTimeout(Date,900000)"');
     await holder.prints(/1234/);
     await type('corral rm -r --yes /l');
-    match((await holder.exits(isWindows ? 1 : 143)).output, /is lost/);
+    // taskkill yields 1. It fails under Wine, where the fallback is SIGKILL.
+    const killed = process.env.WINEPREFIX === undefined ? 1 : 137;
+    match((await holder.exits(isWindows ? killed : 143)).output, /is lost/);
 
     writeFileSync(join(work, 'edit.cjs'), "require('fs').writeFileSync(process.argv[2], 'edited')");
     await run(process.execPath, [corral, 'edit', '/kept'], { cwd: work, env: { VISUAL: 'node edit.cjs' } });
