@@ -21,4 +21,4 @@ setInterval(() => {
   if (hasLostParent(parent) && firstSignalAt === Infinity) process.emit('SIGTERM', 'SIGTERM');
 }, 500).unref();
 
-await import('../packages/cli/dist/bundle/main.js');
+await import(new URL('../packages/cli/dist/bundle/main.js', import.meta.url).href);
