@@ -9,7 +9,7 @@ const uncompiled = ['packages/console', 'packages/site/src/browser', 'examples',
 /** @type {Record<string, string>} */
 const checks = {
   code: 'oxlint && node tools/tidy.mjs',
-  format: 'prettier --check --cache .',
+  format: 'oxfmt --check',
   imports: 'depcruise packages bench tests tools',
   unused: 'knip',
   dependencies: 'node tools/dependencies.mjs',

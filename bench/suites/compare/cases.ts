@@ -95,7 +95,15 @@ export interface LifeRow {
   readonly limit: number | undefined;
 }
 export type LifeKey =
-  'start' | 'idle' | 'fill' | 'full' | 'stop' | 'again' | 'fullAgain' | 'failOver' | 'worstFailOver';
+  | 'start'
+  | 'idle'
+  | 'fill'
+  | 'full'
+  | 'stop'
+  | 'again'
+  | 'fullAgain'
+  | 'failOver'
+  | 'worstFailOver';
 
 /** Report rows for the startup time, memory use and recovery time of a standalone server. */
 const standaloneLife: readonly LifeRow[] = [

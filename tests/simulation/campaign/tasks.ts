@@ -48,4 +48,5 @@ export interface ShrunkRun {
 
 /** Messages of a worker: violations as they come, and then the result. */
 export type Message =
-  { readonly kind: 'violation'; readonly violation: Violation } | { readonly kind: 'done'; readonly result: unknown };
+  | { readonly kind: 'violation'; readonly violation: Violation }
+  | { readonly kind: 'done'; readonly result: unknown };

@@ -57,7 +57,8 @@ function expanded(word: string, variables: ReadonlyMap<string, string>): string 
     if (text.startsWith('\\')) return text === '\\\n' ? '' : text.slice(1);
     if (text === '$(' || text === '${' || text === '`') return ` ${unknown} `;
     const [, bare, braced, fallback] = (/^\$(?:(\w+)|\{(\w+)(?::-([^$`'"\\]*))?\})$/.exec(text) ?? []) as (
-      string | undefined
+      | string
+      | undefined
     )[];
     const known = variables.get(bare ?? braced ?? '');
     const value = known === '' ? (fallback ?? '') : (known ?? fallback ?? unknown);

@@ -28,7 +28,8 @@ export interface StandardSchema<Input = unknown, Output = Input> {
 }
 /** Outcome of a validation. */
 export type SchemaResult<Output> =
-  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly SchemaIssue[] };
 /** A violation that a schema found. */
 export interface SchemaIssue {
   /** Description of the problem. */

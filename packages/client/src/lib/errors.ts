@@ -17,7 +17,12 @@ const localErrors: Readonly<Record<LocalErrorCode, string>> = {
 
 /** Code of an error: a name of the protocol's error table, or one of the client's own. */
 export type ZkErrorCode =
-  Exclude<ErrorName, 'Ok'> | 'Aborted' | 'ConnectFailed' | 'InvalidData' | 'QueueFull' | 'TooLarge';
+  | Exclude<ErrorName, 'Ok'>
+  | 'Aborted'
+  | 'ConnectFailed'
+  | 'InvalidData'
+  | 'QueueFull'
+  | 'TooLarge';
 /** Operation that failed, by its name in the protocol; `connect` for the connection. */
 export type ZkErrorOp = OpName | 'connect';
 

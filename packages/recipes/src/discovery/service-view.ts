@@ -19,7 +19,10 @@ import { decodeRegistration } from './registration.ts';
 
 /** Load-balancing strategy of `pick`. `sticky` returns the same instance for as long as it exists. */
 export type PickStrategy<P> =
-  'roundRobin' | 'random' | 'sticky' | ((instances: readonly ServiceInstance<P>[]) => ServiceInstance<P> | null);
+  | 'roundRobin'
+  | 'random'
+  | 'sticky'
+  | ((instances: readonly ServiceInstance<P>[]) => ServiceInstance<P> | null);
 
 const defaultDownMs = 30_000;
 

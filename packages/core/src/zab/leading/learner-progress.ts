@@ -20,7 +20,15 @@ export const handshakeBytesMax = 4096;
  * - gone: disconnected.
  */
 export type LearnerState =
-  'connected' | 'waiting' | 'promised' | 'informed' | 'acknowledged' | 'sending' | 'synchronised' | 'serving' | 'gone';
+  | 'connected'
+  | 'waiting'
+  | 'promised'
+  | 'informed'
+  | 'acknowledged'
+  | 'sending'
+  | 'synchronised'
+  | 'serving'
+  | 'gone';
 
 export class LearnerProgress {
   readonly connection: number;

@@ -24,7 +24,8 @@ interface RawPart {
 
 /** A create or setData operation. `data` is a view into the log record. */
 export type Written =
-  Pick<CreateTxn, 'kind' | 'path' | 'data' | 'acl'> | Pick<SetDataTxn, 'kind' | 'path' | 'data' | 'version'>;
+  | Pick<CreateTxn, 'kind' | 'path' | 'data' | 'acl'>
+  | Pick<SetDataTxn, 'kind' | 'path' | 'data' | 'version'>;
 export type Part = Written | { readonly kind: 'delete' | 'setAcl' | 'check'; readonly path: string };
 
 export interface Outline {
