@@ -15,56 +15,17 @@ import { memberParts } from '../../../../packages/server/src/host/member-parts.t
 import type { PeerNetworkOptions } from '../../../../packages/server/src/net/peer-network.ts';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { Security } from '../../../../packages/server/src/security/security.ts';
-import { startServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { until } from '../../../harness/wait.ts';
 import { WireClient } from '../wire.ts';
-import { inDirectory, laterChanges, proof } from './proof.ts';
+import { inDirectory, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 import { corral } from '../../../harness/places.ts';
 import { answering } from './answering.ts';
+import { alone, onFiles, running } from './running.ts';
 
-type Look = (server: RunningServer, dir: string) => unknown;
-
-/** Starts a server on `DIR/data`, where DIR is a new directory in any setting. A start that fails is seen as such. */
-async function running(settings: FlatSettings, look: Look, dir: string): Promise<unknown> {
-  const all = {
-    dataDir: 'DIR/data',
-    clientPort: 0,
-    tickTime: 500,
-    preAllocSize: 0,
-    'autopurge.purgeInterval': 0,
-    ...settings,
-  };
-  const placed = Object.entries(all).map(([key, value]) => [
-    key,
-    typeof value === 'string' ? value.replace('DIR', dir) : value,
-  ]);
-  let server: RunningServer;
-  try {
-    server = await startServer(Object.fromEntries(placed) as FlatSettings);
-  } catch {
-    return 'refused';
-  }
-  try {
-    const later = laterChanges(settings);
-    if (later !== undefined) server.server.settings.change(later);
-    return await look(server, dir);
-  } finally {
-    await server.stop();
-  }
-}
-
-const alone = (look: Look) => (settings: FlatSettings) => inDirectory((dir) => running(settings, look, dir));
 const started = (): string => 'started';
-
-/** Like `running`, on prepared files. */
-const onFiles = (prepare: (dir: string) => unknown, look: Look) => (settings: FlatSettings) =>
-  inDirectory(async (dir) => {
-    await prepare(dir);
-    return running(settings, look, dir);
-  });
 
 const [portA, portB, quorumPort, electionPort] = await freePorts(4);
 const itself = { 'server.1': `127.0.0.1:${quorumPort}:${electionPort}` };
