@@ -90,6 +90,8 @@ it.each(seeds)('nothing is lost, revived or numbered twice (seed %i)', async (ow
     const { code, err } = await restore();
     expect(failures).toEqual([]);
     if (code === 0) break;
+    // An interrupted delete may have removed only ephemeral nodes, which leaves nothing to restore.
+    if (code === 5 && runs === 1) return await app.expectWhole();
     expect(runs, err).toBeLessThan(7);
     if (cuts === cutsBefore) {
       // Only a reused number may stop it. The lost item comes back once the newer one is consumed.
