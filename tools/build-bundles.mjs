@@ -1,7 +1,7 @@
 // Bundles the compiled code of a clone: the command, so that it starts quickly, and the libraries as CommonJS, for a
 // project that links to them and tests with Jest.
 
-import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { inWorkspace, published, workspaceManifest } from './release/packages.mjs';
 
 /** @param {string} path */
@@ -17,7 +17,11 @@ for (const row of published) {
   const stamp = `${dir}/.complete`;
   if (modified(stamp) > compiled) continue;
   const { bundleInClone } = await import('./release/bundle.mjs');
-  rmSync(dir, { recursive: true, force: true });
-  await bundleInClone(row, dir);
+  // Old chunks stay and each file is replaced atomically, because a running server loads chunks on demand.
+  const fresh = `${dir}.${process.pid}`;
+  await bundleInClone(row, fresh);
+  mkdirSync(dir, { recursive: true });
+  for (const name of readdirSync(fresh)) renameSync(`${fresh}/${name}`, `${dir}/${name}`);
+  rmdirSync(fresh);
   writeFileSync(stamp, '');
 }
