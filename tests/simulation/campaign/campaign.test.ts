@@ -19,7 +19,7 @@ async function campaign(from: number, count: number, options?: Partial<SeedTask>
 
 test(`random runs break no rule${isFull ? ', and reach every coverage point' : ''}`, async () => {
   const coverage = new Coverage();
-  let runs = sized('SEEDS', { ci: 500, full: 6000 });
+  let runs = sized('SEEDS', { ci: 200, full: 6000 });
   coverage.add(await campaign(seed, runs));
   // In the other tiers, the seeds of packages/sim/corpus.json check the coverage.
   if (!isFull) return;

@@ -8,7 +8,6 @@ import { kazooPython } from '../../harness/install.ts';
 import { root } from '../../harness/places.ts';
 import { freePort } from '../../harness/ports.ts';
 import { run } from '../../harness/process.ts';
-import { isFull } from '../../harness/tier.ts';
 import { examplePages, exampleTests, pages } from '../../integration/docs/examples.ts';
 import { startUntil } from '../background.ts';
 import { emptyProject, node, npm, npmFlags, read, startDev } from '../npm/project.ts';
@@ -27,11 +26,7 @@ beforeAll(async () => {
   await server.close();
 });
 
-// Pages with only shell examples need nothing but the command, so they are left to the full tier.
-exampleTests(
-  clone,
-  examplePages.filter(({ examples }) => isFull || examples.some(({ language }) => language === 'js')),
-);
+exampleTests(clone, examplePages);
 
 /** The blocks without `run`: tests for a test runner, and fragments that need credentials. */
 const unmarked = pages.flatMap((page) => read(root, page).match(/(?<=^```[jt]s\n)[^]*?(?=^```)/gm) ?? []);
@@ -62,7 +57,6 @@ test('the tracing examples run', async () => {
   for (const code of new Set(blocks)) await node(clone, '--input-type=module', '--eval', code);
 });
 
-if (isFull)
   test('the Python examples print the documented output', async () => {
     const dev = await startDev(clone, join(clone, 'packages/cli/bin/corral.js'));
     onTestFinished(dev.close);
@@ -72,7 +66,6 @@ if (isFull)
   });
 
 // It needs a writable console and the real curl, which the examples marked `run` do without.
-if (isFull)
   test('the example of writes over HTTP runs', async () => {
     const [port, adminPort] = [String(await freePort()), String(await freePort())];
     const flags = [
