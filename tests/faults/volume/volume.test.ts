@@ -69,6 +69,8 @@ it('yields to another program, and warns before the volume is full', async () =>
   await scene.write(30);
   expect(await doctor()).not.toContain('disk space');
   scene.leaveFree(8 * mib);
+  // Writes could fill the rest while the measurement is still in progress.
+  await eventually(() => expect(scene.server!.server.facts.gauges().disk_free_bytes).toBeLessThan(128 * mib));
   await scene.write(60);
   expect(await doctor()).toContain('disk space is low');
   expect((await scene.corral(['doctor', '--data-dir', scene.dataDir])).out).toContain('disk space is low');

@@ -15,14 +15,15 @@ async function write(member: Server, from: number, to: number): Promise<void> {
   client.socket.destroy();
 }
 
+const logWith = (member: Server, value: string): string | undefined =>
+  readdirSync(historyOf(member))
+    .filter((name) => name.startsWith('log.'))
+    .map((name) => join(historyOf(member), name))
+    .find((file) => readFileSync(file).includes(value));
+
 /** Changes a byte in the middle of the transactions of the newest log. */
 function flip(member: Server, value: string): { file: string; offset: number } {
-  const dir = historyOf(member);
-  const logs = readdirSync(dir).filter((name) => name.startsWith('log.'));
-  const file = join(
-    dir,
-    logs.find((name) => readFileSync(join(dir, name)).includes(value))!,
-  );
+  const file = logWith(member, value)!;
   const bytes = readFileSync(file);
   const offset = bytes.indexOf(value);
   bytes[offset] ^= 1;
@@ -83,6 +84,7 @@ it.each([
   const ensemble = await startEnsemble(count, quick(settings));
   await write(await ensemble.whole(), 0, 20);
   const damaged = ensemble.members[0];
+  await until(() => logWith(damaged, 'value 19')); // two of three commit without it
   for (const member of ensemble.members) await member.stop('SIGKILL');
   const { file } = flip(damaged, 'value 7');
   const before = readFileSync(file);

@@ -27,7 +27,7 @@ it('a diverged follower stops serving, logs why, sets its data aside and resyncs
   const ensemble = await startEnsemble(3, quick(settings));
   const leader = await ensemble.whole();
   const [odd] = ensemble.others(leader);
-  await create(leader, '/shared');
+  await create(odd, '/shared'); // the leader could commit it without this member
   await odd.stop('SIGTERM');
   await strayAlone(odd, '/only-here');
   await create(leader, '/meanwhile', '/meanwhile/more', '/meanwhile/most', '/meanwhile/all');

@@ -14,9 +14,6 @@ const ephemeral = 1;
 const zxidOf = async (member: Server): Promise<string | undefined> =>
   /^Zxid: (\S+)/m.exec(await member.word('srvr'))?.[1];
 
-/** Members come and go meanwhile, on a machine that may be busy. */
-const patient = { timeoutMs: 300_000 };
-
 it('writes through any member are readable on all, and survive a leader crash and a full restart', async () => {
   const three = await startEnsemble(3, quick());
   for (const member of three.members) {
@@ -26,7 +23,7 @@ it('writes through any member are readable on all, and survive a leader crash an
   }
   const leader = await three.whole();
   const [one, other] = three.others(leader);
-  const client = await clientAt(one, patient);
+  const client = await clientAt(one);
   expect(await client.create('/mine', '', ephemeral)).toMatchObject({ err: 0 });
   await leader.stop('SIGKILL');
   const next = await three.whole();
@@ -35,7 +32,7 @@ it('writes through any member are readable on all, and survive a leader crash an
     for (const sid of [1, 2, 3]) expect(await textAt(member, `/by-${sid}`)).toBe(`value ${sid}`);
   // The session continues at another member, and the lost server learns of the writes that it missed.
   client.socket.destroy();
-  const again = await WireClient.open(other.port, client, patient);
+  const again = await WireClient.open(other.port, client);
   expect(again.sessionId).toBe(client.sessionId);
   expect(await again.create('/later', 'x')).toMatchObject({ err: 0 });
   await leader.launch();
@@ -51,6 +48,7 @@ it('writes through any member are readable on all, and survive a leader crash an
 
 it('a member that has lost its leader serves read-only clients and no others', async () => {
   const three = await startEnsemble(3, quick({}, { properties: ['readonlymode.enabled=true'] }));
+  await three.whole(); // during a slow first election, a member serves read-only
   const writer = await clientAt(three.members[0]);
   expect(await writer.create('/kept', 'value')).toMatchObject({ err: 0 });
   expect(await writer.sync()).toMatchObject({ err: 0 });
@@ -116,7 +114,7 @@ it('a local session costs no transaction, and becomes global with its first ephe
 
 it('a rolling restart loses no data and keeps the service available', async () => {
   const three = await startEnsemble(3, quick());
-  const first = await clientAt(three.members[0], { timeoutMs: 5000 });
+  const first = await clientAt(three.members[0]);
   expect(await first.create('/n', '')).toMatchObject({ err: 0 });
   first.socket.destroy();
   let written = 0;

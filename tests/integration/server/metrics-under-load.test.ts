@@ -1,6 +1,7 @@
 // Under load, every metric must change, except those documented as always 0 and those for events that this load lacks.
 
 import { errorCodes } from '@corral/protocol';
+import type { SessionId } from '@corral/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import * as table from '../../../packages/server/src/metrics/table.ts';
 import { TestEnsemble } from './serving-ensemble.ts';
@@ -42,12 +43,16 @@ async function load(port: number, role: string): Promise<void> {
   await expect(tooMuch.set(top, 'x'.repeat(5000))).rejects.toThrow(/closed/);
 }
 
-/** Lets a session expire. */
+/** Expires a session by force, because a short timeout could end it before its write. */
 async function expire(port: number, role: string): Promise<void> {
   const path = `/${role}/ephemeral`;
-  const left = await WireClient.open(port, undefined, { timeoutMs: 200 });
+  const left = await WireClient.open(port);
   expect(await left.call('create', { path, data: null, acl: openAcl, flags: 1 })).toMatchObject({ err: 0 });
   left.socket.destroy();
+  const { host } = ensemble.one('leader').server;
+  host.step({ kind: 'tick' });
+  host.engine.pipeline.sessions.expireNow(left.sessionId as SessionId);
+  host.step({ kind: 'tick' });
   const witness = await WireClient.open(port);
   while ((await witness.call('exists', { path, watch: false })).err === 0) await witness.sync();
   witness.socket.destroy();
@@ -82,6 +87,8 @@ function idleOf(role: ServingRole): Set<string> {
 beforeAll(async () => {
   ensemble = await TestEnsemble.start({
     tickTime: 100,
+    initLimit: 200,
+    syncLimit: 600,
     maxSessionTimeout: 60_000,
     extendedTypesEnabled: true,
     enforceQuota: true,

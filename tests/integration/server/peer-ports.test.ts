@@ -28,7 +28,8 @@ import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, failedStart, quick } from './members.ts';
 
-const settings = { tickTime: 250, initLimit: 8, syncLimit: 8 };
+/** Two tests wait out these limits. A follower has two ticks to show that it is alive when a peer claims its id. */
+const settings = { tickTime: 1000, initLimit: 4, syncLimit: 8 };
 let ensemble: Ensemble;
 let leader: Server;
 const rawPeers: Socket[] = [];

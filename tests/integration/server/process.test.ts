@@ -57,7 +57,9 @@ it.each([
 it('creates private data files under the usual umask', async () => {
   const before = process.umask(0o022);
   onTestFinished(() => void process.umask(before));
-  const { dir } = await startServer(quick({ dataDir: 'new' }));
+  const server = await startServer(quick({ dataDir: 'new' }));
+  await server.stop('SIGKILL'); // or it could rename a file that is already listed
+  const { dir } = server;
   const names = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) =>
     /^new(?!.*corral-lock)/.test(name),
   );

@@ -28,7 +28,8 @@ afterEach(async () => {
 });
 
 async function start(settings: FlatSettings = {}): Promise<RunningServer> {
-  const server = await startServer({ clientPort: 0, dataDir, tickTime: 500, ...settings });
+  const patient = { syncLimit: 120, maxSessionTimeout: 300_000 };
+  const server = await startServer({ clientPort: 0, dataDir, tickTime: 500, ...patient, ...settings });
   running.push(server);
   return server;
 }

@@ -48,6 +48,7 @@ export class TestEnsemble {
   }
 }
 
+/** `facts.serving()` would also accept a read-only member that has no leader yet. */
 async function serving({ server }: RunningServer): Promise<void> {
-  while (!server.facts.serving().serving) await sleep(20);
+  while (!server.host.engine.isServing) await sleep(20);
 }

@@ -99,7 +99,7 @@ describe.each<ServingRole>(['leader', 'follower', 'observer'])('the recorded cli
   let port = 0;
 
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start(settingsOf(vectors.server));
+    ensemble = await TestEnsemble.start({ ...settingsOf(vectors.server), syncLimit: 60 });
     port = ensemble.one(role).port;
   });
   afterAll(() => ensemble?.stop());

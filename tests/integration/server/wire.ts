@@ -15,6 +15,7 @@ export const openAcl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 /** Options of a handshake. */
 export interface OpenOptions {
   readonly tls?: ConnectionOptions | undefined;
+  /** The default is long, because this client sends no pings. */
   readonly timeoutMs?: number;
   /** The client accepts a read-only server. */
   readonly readOnly?: boolean;
@@ -45,7 +46,7 @@ export class WireClient {
   static async open(
     port: number,
     earlier?: { sessionId: bigint; password: Uint8Array },
-    { timeoutMs = 10_000, readOnly = false, tls }: OpenOptions = {},
+    { timeoutMs = 300_000, readOnly = false, tls }: OpenOptions = {},
   ): Promise<WireClient> {
     const socket = tls === undefined ? connect(port, '127.0.0.1') : connectTls(port, '127.0.0.1', tls);
     await once(socket, tls === undefined ? 'connect' : 'secureConnect');

@@ -14,6 +14,12 @@ import { superDigest } from './operations.ts';
 const own = [{ scheme: 'digest', id: `ann:${createHash('sha1').update('ann:pw').digest('base64')}`, perms: perms.all }];
 const valuesIn = (answer: unknown): string[] => [...new Set(JSON.stringify(answer).match(/value-\d+/g))].sort();
 
+/** Follows the cursor, because a page also ends at a deadline. */
+async function revisionsOf(http: HttpClient, path: string, cursor?: string): Promise<unknown[]> {
+  const { revisions, next } = await http.call('GET /history', { query: { path, limit: 200, cursor } });
+  return next === null ? revisions : [...revisions, ...(await revisionsOf(http, path, next))];
+}
+
 it.each([1, 2, 3])(
   'shows the values that a model allows, in every route and from any start (seed %i)',
   async (seed) => {
@@ -54,7 +60,7 @@ it.each([1, 2, 3])(
     expect(allowed.length).toBeGreaterThan(0);
     for (const order of ['newest', 'oldest'] as const)
       expect(valuesIn(await http.call('GET /txns', { query: { order, limit: 500 } }))).toEqual(expected());
-    const revisions = paths.map((path) => http.call('GET /history', { query: { path, limit: 200 } }));
+    const revisions = paths.map((path) => revisionsOf(http, path));
     expect(valuesIn(await Promise.all(revisions))).toEqual(expected());
     for (const { zxid } of written.filter((_, at) => at % 20 === 0)) {
       const lines = await changeLines(urls, '/', { after: `0x${zxid.toString(16)}` });

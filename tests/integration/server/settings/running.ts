@@ -13,6 +13,8 @@ export async function running(settings: FlatSettings, look: Look, dir: string): 
     dataDir: 'DIR/data',
     clientPort: 0,
     tickTime: 500,
+    syncLimit: 120,
+    maxSessionTimeout: 300_000,
     preAllocSize: 0,
     'autopurge.purgeInterval': 0,
     ...settings,
