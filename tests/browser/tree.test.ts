@@ -4,6 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { assert, expect } from 'vitest';
 import { corral } from '../harness/places.ts';
 import { run } from '../harness/process.ts';
+import { eventually } from '../harness/wait.ts';
 import { open, test } from './fixtures.ts';
 import type { Tab } from './tab.ts';
 
@@ -70,7 +71,7 @@ test('the editor formats JSON, locates an error, and shows a diff before it save
   await tab.button('Back').click();
   await tab.edit('{"id":12345678901234567890,   "replicas":5}');
   await tab.button('Format').click();
-  await expect.poll(() => tab.draft()).toBe(draft.replace(': 3', ': 5'));
+  await eventually(async () => expect(await tab.draft()).toBe(draft.replace(': 3', ': 5')));
   await tab.button('Review changes').click();
   await tab.sees('"replicas": 3', 'del');
   expect(await tab.page.locator('ins').allInnerTexts()).toEqual(['  "replicas": 5']);

@@ -50,6 +50,12 @@ export const defaultSettings: Settings = {
   'znode.container.checkIntervalMs': 1000,
 };
 
+/** A standalone server refuses clients once a log write has taken syncLimit, by default 5 ticks. */
+export const slowDisk = { syncLimit: 240 };
+
+/** For tests that list nodes: the sweep would remove an empty container at any moment. */
+export const noContainerSweep = { 'znode.container.checkIntervalMs': 86_400_000 };
+
 const smallJvm = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 const apacheLogging = [
   '-Dzookeeper.jmx.log4j.disable=true',

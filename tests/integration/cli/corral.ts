@@ -8,6 +8,7 @@ import type { RunningServer } from '@corral/server';
 import { afterAll, beforeAll } from 'vitest';
 import type { Terminal } from '../../../packages/cli/src/lib/context.ts';
 import { run } from '../../../packages/cli/src/run.ts';
+import { noContainerSweep, slowDisk } from '../../harness/server.ts';
 
 export interface Ran {
   readonly code: number;
@@ -41,7 +42,7 @@ export function corralBesideServer(settings: Parameters<typeof startServer>[0] =
   let server: RunningServer | undefined;
   beforeAll(async () => {
     dataDir = await mkdtemp(join(tmpdir(), 'corral-cli-'));
-    server = await startServer({ clientPort: 0, dataDir, tickTime: 1000, ...settings });
+    server = await startServer({ clientPort: 0, dataDir, tickTime: 1000, ...slowDisk, ...noContainerSweep, ...settings });
   });
   afterAll(async () => {
     await server?.stop();

@@ -72,7 +72,7 @@ beforeAll(async () => {
 });
 afterAll(() => servers.forEach((server) => server.close()));
 
-const askingAdmin = (): string[][] =>
+const askingAdmin = (timeout = '5m'): string[][] =>
   [
     'mntr',
     'sessions',
@@ -84,7 +84,7 @@ const askingAdmin = (): string[][] =>
     'config set a=b',
     'session why 0x1',
     'top clients',
-  ].map((line) => [...line.split(' '), '--admin', admin, '--timeout', '1s']);
+  ].map((line) => [...line.split(' '), '--admin', admin, '--timeout', timeout]);
 const askingWords = ['srvr', 'sessions', 'watchers', 'top --count 1', 'cluster status', 'doctor', 'migrate plan'];
 
 /** Signs of an unhandled JavaScript error in the output. */
@@ -94,14 +94,14 @@ it('responses of any type are printed or rejected with a clear message', async (
   behave = (response) => response.end(JSON.stringify(answer(seed)));
   for (seed = 0; seed < 40; seed++) {
     const asked = askingWords.map((line) => [...line.split(' '), '-s', client, '--timeout', '1s']);
-    const lines = [...askingAdmin(), ...(seed < odd.length ? asked : [])];
+    const lines = [...askingAdmin('1s'), ...(seed < odd.length ? asked : [])];
     for (const line of lines) {
       const { code, out, err } = await corral(line);
       expect(`${out}${err}`, `seed ${seed}: ${line.join(' ')}`).not.toMatch(ours);
       expect([0, 1, 3], `seed ${seed}: ${line.join(' ')}: ${err}`).toContain(code);
     }
   }
-}, 600_000);
+});
 
 it.each(['null', '5', '[]', '"x"', '<html>', ''])('%s is rejected as a response', async (text) => {
   behave = (response) => response.end(text);

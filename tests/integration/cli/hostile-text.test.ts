@@ -260,7 +260,7 @@ describe('hostile text', () => {
     expect(found).toEqual([]);
     // Guards against passing because no hostile text was printed.
     expect(shown).toBeGreaterThan(100);
-  }, 600_000);
+  });
 
   it('cannot forge a line in line-oriented output', async () => {
     const lines = [

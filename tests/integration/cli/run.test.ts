@@ -8,6 +8,7 @@ import { cliReference } from '../../../packages/cli/src/reference.ts';
 import { corralBesideServer } from './corral.ts';
 import { corral as bin } from '../../harness/places.ts';
 import { freePort } from '../../harness/ports.ts';
+import { until } from '../../harness/wait.ts';
 
 const corral = corralBesideServer();
 
@@ -126,10 +127,12 @@ describe('corral', () => {
       lines.push(text);
       if (text.includes('deleted')) controller.abort();
     };
-    const watching = corral(['watch', '-R', '/w', '-o', 'ndjson'], { interrupted: controller.signal, onOut });
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    let notices = '';
+    const onErr = (text: string): void => void (notices += text);
+    const watching = corral(['watch', '-R', '/w', '-o', 'ndjson'], { interrupted: controller.signal, onOut, onErr });
+    await until(() => notices.includes('watching /w'));
     await corral(['create', '/w/a', 'on']);
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await until(() => lines.length > 0);
     await corral(['rm', '/w/a']);
     expect((await watching).code).toBe(0);
     const events = lines.map((line) => JSON.parse(line) as Record<string, unknown>);

@@ -24,7 +24,7 @@ function runbookOf(page: string): { where: string; script: string }[] {
 
 async function prepare(properties: readonly string[] = []) {
   const settings = { 'admin.enableServer': true, 'admin.rateLimiterIntervalInMS': 0, reconfigEnabled: true };
-  const ensemble = await prepareEnsemble(3, quick(settings, { properties }));
+  const ensemble = await prepareEnsemble(3, quick({ ...settings, initLimit: 80, syncLimit: 80 }, { properties }));
   const adminOf = (...members: readonly Server[]): string =>
     members.map(({ adminPort }) => `127.0.0.1:${adminPort}`).join();
   const place = join(ensemble.dir, 'backups');
@@ -97,7 +97,7 @@ it('a write that a leader has logged but not committed is never shipped', async 
   const client = await clientAt(leader, { timeoutMs: 300_000 });
   await client.create('/value', 'decided');
   expect((await backup('run', '--admin', adminOf(leader))).code).toBe(0);
-  for (const { child } of followers) child!.kill('SIGSTOP');
+  for (const follower of followers) await follower.freeze();
   client.set('/value', 'a ghost').catch(() => undefined);
   const folder = join(leader.dataDir, 'version-2');
   const files = (): string[] => readdirSync(folder).filter((name) => name.startsWith('log.'));

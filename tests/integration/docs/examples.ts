@@ -12,6 +12,7 @@ import { startServer } from '@corral/server';
 import type { RunningServer } from '@corral/server';
 import { freePorts } from '../../harness/ports.ts';
 import { root } from '../../harness/places.ts';
+import { noContainerSweep } from '../../harness/server.ts';
 
 const guide = (await readdir(join(root, 'docs/guide'), { recursive: true })).map((name) => `docs/guide/${name}`);
 export const pages = ['README.md', 'README.zh-CN.md', ...guide].filter((name) => name.endsWith('.md'));
@@ -74,7 +75,7 @@ async function setUp(checkout: string): Promise<void> {
   await mkdir(join(directory, 'work'));
   await symlink(join(checkout, 'node_modules'), join(directory, 'work', 'node_modules'));
   const dataDir = join(directory, 'work', 'data');
-  server = await startServer({ clientPort: 0, dataDir, 'admin.enableServer': true, 'admin.serverPort': 0 });
+  server = await startServer({ clientPort: 0, dataDir, ...noContainerSweep, 'admin.enableServer': true, 'admin.serverPort': 0 });
   // Some examples read the transaction log, so it must not be empty.
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create('/examples');

@@ -10,6 +10,7 @@ import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Scene, failing, moment } from '../backups.ts';
+import { extendOneSecondTimeouts } from '../timeouts.ts';
 import { hashOf, recordsIn } from '../../../../packages/cli/src/commands/backup/objects.ts';
 import { txnOf } from '../../../../packages/cli/src/commands/backup/source.ts';
 import { objectBytesMax } from '../../../../packages/cli/src/commands/backup/store.ts';
@@ -171,6 +172,7 @@ describe('a server', () => {
     await scene.ship();
     for (const value of ['a', 'b']) await scene.set(value);
     const admin = await liar(scene, command, lie);
+    extendOneSecondTimeouts(2000);
     const args = ['--snapshot-every', '1ms', '--timeout', problem === 'no answer within' ? '1s' : '5m'];
     expect((await scene.backup('run', '--admin', admin, ...args)).err).toContain(problem);
     expect(await scene.rows()).toHaveLength(1);

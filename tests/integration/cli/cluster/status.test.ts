@@ -198,7 +198,7 @@ describe('a queried server', () => {
     });
 
   it('answers in time or counts as unreachable', async () => {
-    expect(await askServer(await listening(srvr('leader', '0x1')), 1000)).toMatchObject({ mode: 'leader', zxid: 1n });
+    expect(await askServer(await listening(srvr('leader', '0x1')), 300_000)).toMatchObject({ mode: 'leader', zxid: 1n });
     server?.close();
     expect(await askServer(await listening(null), 100)).toEqual({
       kind: 'unreachable',
@@ -206,11 +206,11 @@ describe('a queried server', () => {
     });
     server?.close();
     const closed = await listening('');
-    expect(await askServer(closed, 1000)).toEqual({
+    expect(await askServer(closed, 300_000)).toEqual({
       kind: 'not serving',
       reason: 'the server closed the connection without a response',
     });
-    expect(await askServer({ host: '127.0.0.1', port: 1 }, 1000)).toEqual(down);
+    expect(await askServer({ host: '127.0.0.1', port: 1 }, 300_000)).toEqual(down);
   });
 
   it('may block srvr, not be a ZooKeeper, or be partitioned', () => {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
+import { extendOneSecondTimeouts } from '../timeouts.ts';
 
 const corral = corralBesideServer();
 
@@ -63,6 +64,7 @@ describe('completion', () => {
   });
 
   it('does not offer names with control characters', async () => {
+    extendOneSecondTimeouts(180_000);
     await corral(['create', '/shown']);
     await corral(['create', '/hid\u202eden']);
     expect((await corral(['complete', 'get', '/'])).out).toBe('/shown\n/zookeeper\n');

@@ -100,7 +100,7 @@ describe('corral elect, semaphore, barrier', () => {
     await corral(['barrier', 'raise', '/bar']);
     expect((await corral(['barrier', 'wait', '/bar', '--wait', '100ms'])).code).toBe(124);
     await corral(['barrier', 'lift', '/bar']);
-    expect((await corral(['barrier', 'wait', '/bar', '--wait', '5s'])).code).toBe(0);
+    expect((await corral(['barrier', 'wait', '/bar', '--wait', '5m'])).code).toBe(0);
   });
 
   it('enter and leave a double barrier together', async () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { tempDir } from '../../../harness/fixtures.ts';
+import { eventually } from '../../../harness/wait.ts';
 import { corralBesideServer } from '../corral.ts';
 import type { Corral } from '../corral.ts';
 
@@ -63,7 +64,7 @@ it('import slows down for a rate limit', async () => {
     'import file /slow',
     exported(100, (n) => `/${n}/child`),
   );
-  await expect.poll(async () => (await limited(['count', '/slow'])).out, { timeout: 30_000 }).toBe('200\n');
+  await eventually(async () => expect((await limited(['count', '/slow'])).out).toBe('200\n'));
 });
 
 it('a snapshot is recognized under any name', async () => {

@@ -15,6 +15,7 @@ import { findings } from '@corral/server/cluster';
 import { runKey } from '../../../../packages/cli/src/commands/dev/keys.ts';
 import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
 import { corralBesideServer } from '../corral.ts';
+import { extendOneSecondTimeouts } from '../timeouts.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 
@@ -279,6 +280,7 @@ describe('corral complete', () => {
     (await corral(['complete', '--', ...words])).out.split('\n').filter((line) => line !== '');
 
   it('offers commands, options, their values, and paths', async () => {
+    extendOneSecondTimeouts(180_000);
     expect(await offered('ge')).toEqual(['get']);
     expect(await offered('explain', 'NoA')).toEqual(['NoAuth']);
     expect(await offered('queue', '')).toEqual(['dead', 'peek', 'put', 'revive', 'size', 'take']);
@@ -297,8 +299,14 @@ describe('corral complete', () => {
 
 describe('corral bench', () => {
   it('measures, and leaves nothing behind', async () => {
-    const line = ['bench', '--duration', '300ms', '--clients', '2', '--nodes', '5', '--mix', 'r1w1'];
-    const found = await json(...line);
+    const line = ['bench', '--clients', '2', '--nodes', '5', '--mix', 'r1w1'];
+    expect(await json(...line, '--duration', '300ms')).toMatchObject({ failed: 0 });
+    // Connecting may take all of a short duration, so this run ends once it has sent enough requests.
+    await using zk = await connect(`127.0.0.1:${corral.port}`);
+    const enough = new AbortController();
+    const running = corral([...line, '--duration', '1h', '-o', 'json'], { interrupted: enough.signal });
+    await until(async () => ((await zk.exists('/corral-bench/0'))?.version ?? 0) >= 20).finally(() => enough.abort());
+    const found: unknown = JSON.parse((await running).out);
     expect(found).toMatchObject({ failed: 0, read: { p50Ms: expect.any(Number) as number } });
     expect((await corral(['stat', '/corral-bench'])).code).toBe(5);
     expect((await corral(['bench', '--mix', 'all'])).code).toBe(2);

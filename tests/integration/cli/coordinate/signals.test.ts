@@ -94,7 +94,6 @@ describe('a command under a lock or another recipe', () => {
       for (const path of ['/sig/lock', '/sig/elect', '/sig/semaphore'])
         expect((await corral(['ls', path])).out, path).not.toMatch(/-\d{10}\n/);
     },
-    300_000,
   );
 
   it.each(signals)('is terminated by an unhandled %s', async (signal) => {
@@ -196,6 +195,5 @@ describe('waiting for a lock', () => {
       for (const one of held) await one.release();
       await term.resign();
     },
-    300_000,
   );
 });

@@ -10,13 +10,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { complete, dateText, hexDump, parseAcl, parseOptions, pathComplaint, tokens } from '@corral/shell';
 import { run } from '../../../../packages/cli/src/run.ts';
 import { ClientLink } from '../../../../packages/cli/src/commands/zkcli/link.ts';
+import { slowDisk } from '../../../harness/server.ts';
 import { until } from '../../../harness/wait.ts';
 
 let dataDir = '';
 let server: RunningServer | undefined;
 beforeAll(async () => {
   dataDir = await mkdtemp(join(tmpdir(), 'corral-shell-'));
-  server = await startServer({ clientPort: 0, dataDir, tickTime: 1000 });
+  server = await startServer({ clientPort: 0, dataDir, tickTime: 1000, ...slowDisk });
 });
 afterAll(async () => {
   await server?.stop();
@@ -215,7 +216,7 @@ const strip = (text: string): string => text.replace(/\u001b\[[0-9;]*[A-Za-z]/g,
 
 describe('the Tab key', () => {
   it('completes commands, then paths', async () => {
-    const options = { server: `127.0.0.1:${server!.port}`, sessionTimeout: 5000, readOnly: false, tls: undefined };
+    const options = { server: `127.0.0.1:${server!.port}`, sessionTimeout: 60_000, readOnly: false, tls: undefined };
     const link = new ClientLink(options, () => undefined);
     expect(await complete('getA', link)).toEqual([['getAcl ', 'getAllChildrenNumber '], 'getA']);
     expect(await complete('ls -s /zoo', link)).toEqual([['/zookeeper'], '/zoo']);
