@@ -44,6 +44,8 @@ export class Transfer {
   /** Nothing before this zxid fits into the disk budget or the retention period. */
   floor = -1;
   readonly #parts: TransferParts;
+  /** The zxid of the oldest snapshot that it has stored. */
+  #oldest = Infinity;
 
   constructor(parts: TransferParts) {
     this.#parts = parts;
@@ -71,6 +73,8 @@ export class Transfer {
   async #room(zxid: number, limits: 'size' | 'sizeAndAge', snapshot?: MeasuredFile): Promise<number> {
     const { host, facts } = this.#parts;
     const usage = await measureDisk(host.disk.dirs);
+    // A purge has deleted part of this transfer. The space that it freed is no room for even older history.
+    if (usage.snapshots.every((one) => one.zxid > this.#oldest)) return 0;
     const sorted = (...files: MeasuredFile[]): MeasuredFile[] => files.sort((a, b) => a.zxid - b.zxid);
     const snapshots = snapshot === undefined ? usage.snapshots : sorted(...usage.snapshots, snapshot);
     const logs = sorted(...usage.logs, { zxid, bytes: 0, modified: 0 });
@@ -93,6 +97,7 @@ export class Transfer {
       }
       await checkSnapshot(temporary);
     });
+    this.#oldest = zxid;
   }
 
   /** False if they do not fit. Each file repeats the record before it, so that an epoch change lies within a file. */
