@@ -299,14 +299,8 @@ describe('corral complete', () => {
 
 describe('corral bench', () => {
   it('measures, and leaves nothing behind', async () => {
-    const line = ['bench', '--clients', '2', '--nodes', '5', '--mix', 'r1w1'];
-    expect(await json(...line, '--duration', '300ms')).toMatchObject({ failed: 0 });
-    // Connecting may take all of a short duration, so this run ends once it has sent enough requests.
-    await using zk = await connect(`127.0.0.1:${corral.port}`);
-    const enough = new AbortController();
-    const running = corral([...line, '--duration', '1h', '-o', 'json'], { interrupted: enough.signal });
-    await until(async () => ((await zk.exists('/corral-bench/0'))?.version ?? 0) >= 20).finally(() => enough.abort());
-    const found: unknown = JSON.parse((await running).out);
+    const line = ['bench', '--duration', '1ms', '--clients', '2', '--nodes', '5', '--mix', 'r1w1'];
+    const found = await json(...line, '--in-flight', '40');
     expect(found).toMatchObject({ failed: 0, read: { p50Ms: expect.any(Number) as number } });
     expect((await corral(['stat', '/corral-bench'])).code).toBe(5);
     expect((await corral(['bench', '--mix', 'all'])).code).toBe(2);

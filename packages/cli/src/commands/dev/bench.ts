@@ -1,7 +1,6 @@
 // corral bench: a small closed-loop load generator.
 
 import { createHistogram } from 'node:perf_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { Client } from '@corral/client';
 import type { Context } from '../../lib/context.ts';
@@ -138,19 +137,23 @@ async function load(plan: Plan, paths: readonly string[], globals: GlobalOptions
   };
   const shown = progress(context, 'requests');
   const ticking = setInterval(() => shown.count(done), 200);
+  let began: number | undefined;
+  let ended = 0;
   const connection = (): Promise<unknown> =>
-    withClient(globals, 'until interrupted', ({ client }) =>
-      Promise.all(Array.from({ length: plan.inFlight }, () => requestLoop(client))),
-    );
-  const began = performance.now();
-  const running = Promise.all(Array.from({ length: plan.clients }, connection));
-  // The timer is unreferenced, so that an interrupted run exits at once.
-  await Promise.race([sleep(plan.durationMs, undefined, { ref: false }), running]);
-  stop.abort();
-  const elapsed = performance.now() - began;
-  clearInterval(ticking);
-  shown.end();
-  await running;
+    withClient(globals, 'until interrupted', async ({ client }) => {
+      // Connecting must not use up the duration. The timer is unreferenced, so that an interrupted run exits at once.
+      if (began === undefined) setTimeout(() => stop.abort(), plan.durationMs).unref();
+      began ??= performance.now();
+      if (stop.signal.aborted) return;
+      await Promise.all(Array.from({ length: plan.inFlight }, () => requestLoop(client)));
+      ended = performance.now();
+    });
+  await Promise.all(Array.from({ length: plan.clients }, connection)).finally(() => {
+    stop.abort();
+    clearInterval(ticking);
+    shown.end();
+  });
+  const elapsed = ended - began!;
   const latencies = (kind: Kind): Latencies | null => (times[kind].count === 0 ? null : summary(times[kind]));
   return {
     requestsPerSecond: Math.round((done * 1000) / elapsed),
