@@ -85,7 +85,8 @@ function track(slot: Slot, byNode: Map<number, Counter>, tree: Tree, node: numbe
       break;
     }
     const path = tree.path(at);
-    parent = { nodes: 0, bytes: 0, zxid, ...slot.byPath.get(path), path, parent, depth };
+    const earlier = slot.byPath.get(path) ?? { nodes: 0, bytes: 0, zxid };
+    parent = { nodes: earlier.nodes, bytes: earlier.bytes, parent, zxid: earlier.zxid, path, depth };
     slot.byPath.set(path, parent);
     byNode.set(at, parent);
   }

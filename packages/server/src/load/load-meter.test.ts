@@ -57,5 +57,5 @@ it('holds the same memory after many distinct paths, however long', () => {
   const before = heapAfter(20, 1000, 'n');
   expect(heapAfter(100, 1000, 'n') - before).toBeLessThan(1e6);
   expect(heapAfter(3, 100, 'n'.repeat(100_000)) - before).toBeLessThan(1e6);
-  expect(meter.recent().length).toBeGreaterThan(1000);
+  expect(meter.recent().length).toBeGreaterThan(500);
 });

@@ -19,7 +19,7 @@ const sum = (samples: { weight: number }[]) => samples.reduce((total, { weight }
 it('bounds the samples of a flood, then counts a quiet server exactly and stops its timer', () => {
   const sampler = new LoadSampler();
   expect(second(sampler, 1e6).length).toBeLessThan(1700);
-  expect(second(sampler, 1e6).length).toBeLessThan(400);
+  expect(second(sampler, 1e6).length).toBeLessThan(200);
   vi.advanceTimersByTime(1000);
   expect(second(sampler, 150).map(({ weight }) => weight)).toEqual(Array(150).fill(1));
   expect(vi.getTimerCount()).toBe(0);
@@ -27,7 +27,7 @@ it('bounds the samples of a flood, then counts a quiet server exactly and stops 
 
 it.each([2, 3, 4, 5])('does not alias with a load of period %i', (period) => {
   const sampler = new LoadSampler();
-  const samples = Array.from({ length: 100 }, () => second(sampler, 12_000)).flat();
+  const samples = Array.from({ length: 300 }, () => second(sampler, 4000)).flat();
   for (let phase = 0; phase < period; phase++)
     expect(Math.abs(sum(samples.filter(({ at }) => at % period === phase)) / (1.2e6 / period) - 1)).toBeLessThan(0.1);
 });

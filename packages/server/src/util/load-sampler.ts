@@ -1,8 +1,10 @@
 // Selects a bounded number of operations per second. The gaps are random, so a periodic load cannot alias with them,
 // and each sample is weighted by the inverse of its probability, so sums are unbiased.
 
-/** Samples per second under steady load. Below this rate, every operation is a sample. */
-const samplesPerSecond = 200;
+/** Up to this rate, every operation is a sample. */
+const exactPerSecond = 200;
+/** Samples per second under a higher load. Each runs cold code, so it costs as much as several requests. */
+const samplesPerSecond = 100;
 /** In a burst, the stride doubles after this many samples in a second, and again after each `burstStep` more. */
 const burstSamples = 300;
 const burstStep = 100;
@@ -48,7 +50,7 @@ export class LoadSampler {
   }
 
   #retune(): void {
-    this.#stride = Math.max(1, Math.ceil(this.#strides / samplesPerSecond));
+    this.#stride = this.#strides <= exactPerSecond ? 1 : Math.ceil(this.#strides / samplesPerSecond);
     this.#samples = this.#strides = 0;
     this.#isTimerSet = false;
     this.#drawGap();
