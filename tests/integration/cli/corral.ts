@@ -42,7 +42,14 @@ export function corralBesideServer(settings: Parameters<typeof startServer>[0] =
   let server: RunningServer | undefined;
   beforeAll(async () => {
     dataDir = await mkdtemp(join(tmpdir(), 'corral-cli-'));
-    server = await startServer({ clientPort: 0, dataDir, tickTime: 1000, ...slowDisk, ...noContainerSweep, ...settings });
+    server = await startServer({
+      clientPort: 0,
+      dataDir,
+      tickTime: 1000,
+      ...slowDisk,
+      ...noContainerSweep,
+      ...settings,
+    });
   });
   afterAll(async () => {
     await server?.stop();

@@ -75,7 +75,13 @@ async function setUp(checkout: string): Promise<void> {
   await mkdir(join(directory, 'work'));
   await symlink(join(checkout, 'node_modules'), join(directory, 'work', 'node_modules'));
   const dataDir = join(directory, 'work', 'data');
-  server = await startServer({ clientPort: 0, dataDir, ...noContainerSweep, 'admin.enableServer': true, 'admin.serverPort': 0 });
+  server = await startServer({
+    clientPort: 0,
+    dataDir,
+    ...noContainerSweep,
+    'admin.enableServer': true,
+    'admin.serverPort': 0,
+  });
   // Some examples read the transaction log, so it must not be empty.
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create('/examples');

@@ -57,29 +57,29 @@ test('the tracing examples run', async () => {
   for (const code of new Set(blocks)) await node(clone, '--input-type=module', '--eval', code);
 });
 
-  test('the Python examples print the documented output', async () => {
-    const dev = await startDev(clone, join(clone, 'packages/cli/bin/corral.js'));
-    onTestFinished(dev.close);
-    const [, port] = dev.address.split(':');
-    const output = await run(await kazooPython(), [join(clone, 'tests/compat/clients/python/guide.py'), port]);
-    expect(output).toMatch(/^(ok .*\n)+$/);
-  });
+test('the Python examples print the documented output', async () => {
+  const dev = await startDev(clone, join(clone, 'packages/cli/bin/corral.js'));
+  onTestFinished(dev.close);
+  const [, port] = dev.address.split(':');
+  const output = await run(await kazooPython(), [join(clone, 'tests/compat/clients/python/guide.py'), port]);
+  expect(output).toMatch(/^(ok .*\n)+$/);
+});
 
 // It needs a writable console and the real curl, which the examples marked `run` do without.
-  test('the example of writes over HTTP runs', async () => {
-    const [port, adminPort] = [String(await freePort()), String(await freePort())];
-    const flags = [
-      '--client-address',
-      '127.0.0.1',
-      '--client-port',
-      port,
-      '--admin-port',
-      adminPort,
-      '--console',
-      'write',
-    ];
-    const server = await startUntil(['npm', 'start', ...npmFlags, '--', ...flags], [/is running/], { cwd: clone });
-    onTestFinished(server.close);
-    const [code] = /^api=[^`]*/m.exec(read(root, 'docs/guide/develop/http-api.md'))!;
-    await run('sh', ['-ec', code.replace('8080', adminPort).replaceAll('curl', 'curl --fail-with-body')]);
-  });
+test('the example of writes over HTTP runs', async () => {
+  const [port, adminPort] = [String(await freePort()), String(await freePort())];
+  const flags = [
+    '--client-address',
+    '127.0.0.1',
+    '--client-port',
+    port,
+    '--admin-port',
+    adminPort,
+    '--console',
+    'write',
+  ];
+  const server = await startUntil(['npm', 'start', ...npmFlags, '--', ...flags], [/is running/], { cwd: clone });
+  onTestFinished(server.close);
+  const [code] = /^api=[^`]*/m.exec(read(root, 'docs/guide/develop/http-api.md'))!;
+  await run('sh', ['-ec', code.replace('8080', adminPort).replaceAll('curl', 'curl --fail-with-body')]);
+});

@@ -198,7 +198,10 @@ describe('a queried server', () => {
     });
 
   it('answers in time or counts as unreachable', async () => {
-    expect(await askServer(await listening(srvr('leader', '0x1')), 300_000)).toMatchObject({ mode: 'leader', zxid: 1n });
+    expect(await askServer(await listening(srvr('leader', '0x1')), 300_000)).toMatchObject({
+      mode: 'leader',
+      zxid: 1n,
+    });
     server?.close();
     expect(await askServer(await listening(null), 100)).toEqual({
       kind: 'unreachable',

@@ -70,31 +70,28 @@ const eachHolder = <T>(work: (holder: Holder) => Promise<T>): Promise<T[]> =>
   Promise.all((Object.keys(holders) as Holder[]).map(work));
 
 describe('a command under a lock or another recipe', () => {
-  it.each(signals)(
-    'can handle %s, and its exit code is propagated',
-    async (signal) => {
-      const ends = await eachHolder(async (holder) => {
-        const names = signals.map((name) => name.slice(3)).join(' ');
-        const { process, childId, out, err, ended } = await hold(
-          holder,
-          `trap 'echo got; exit 7' ${names}; echo set; ${forever}`,
-        );
-        await until(() => out().includes('set\n'));
-        process.kill(signal);
-        return {
-          holder,
-          code: await ended,
-          got: out().includes('got\n'),
-          child: stateOf(childId),
-          debugger: err().includes('ebugger'),
-        };
-      });
-      const right = { code: 7, got: true, child: undefined, debugger: false };
-      expect(ends).toEqual(Object.keys(holders).map((holder) => ({ holder, ...right })));
-      for (const path of ['/sig/lock', '/sig/elect', '/sig/semaphore'])
-        expect((await corral(['ls', path])).out, path).not.toMatch(/-\d{10}\n/);
-    },
-  );
+  it.each(signals)('can handle %s, and its exit code is propagated', async (signal) => {
+    const ends = await eachHolder(async (holder) => {
+      const names = signals.map((name) => name.slice(3)).join(' ');
+      const { process, childId, out, err, ended } = await hold(
+        holder,
+        `trap 'echo got; exit 7' ${names}; echo set; ${forever}`,
+      );
+      await until(() => out().includes('set\n'));
+      process.kill(signal);
+      return {
+        holder,
+        code: await ended,
+        got: out().includes('got\n'),
+        child: stateOf(childId),
+        debugger: err().includes('ebugger'),
+      };
+    });
+    const right = { code: 7, got: true, child: undefined, debugger: false };
+    expect(ends).toEqual(Object.keys(holders).map((holder) => ({ holder, ...right })));
+    for (const path of ['/sig/lock', '/sig/elect', '/sig/semaphore'])
+      expect((await corral(['ls', path])).out, path).not.toMatch(/-\d{10}\n/);
+  });
 
   it.each(signals)('is terminated by an unhandled %s', async (signal) => {
     const { process, childId, ended } = await hold('lock', 'exec sleep 600');
@@ -166,34 +163,31 @@ describe('a command under a lock or another recipe', () => {
 });
 
 describe('waiting for a lock', () => {
-  it.each(signals)(
-    'is interrupted by %s, and leaves the queue',
-    async (signal) => {
-      await using zk = await connect(`127.0.0.1:${corral.port}`);
-      const { election, lock, semaphore } = await import('@corral/recipes');
-      const held = [
-        await lock(zk, '/line/lock').acquire(),
-        await semaphore(zk, '/line/semaphore', { permits: 1 }).acquire(),
-      ];
-      const term = await election(zk, '/line/elect').campaign();
-      const waits = [
-        ['lock', '/line/lock'],
-        ['elect', '/line/elect'],
-        ['semaphore', '/line/semaphore', '-n', '1'],
-      ];
-      const places = (): Promise<number[]> =>
-        Promise.all(waits.map(async ([, path]) => (await corral(['ls', '-R', path])).out.split('\n').length));
-      const before = await places();
-      const waiting = waits.map((words) => start([...words, '--', 'echo', 'ran']));
-      await until(async () => (await places()).every((count, at) => count > before[at]));
-      for (const { process } of waiting) process.kill(signal);
-      for (const { ended, out } of waiting) {
-        expect(await ended).toBe(128 + constants.signals[signal]);
-        expect(out()).toBe('');
-      }
-      expect(await places()).toEqual(before);
-      for (const one of held) await one.release();
-      await term.resign();
-    },
-  );
+  it.each(signals)('is interrupted by %s, and leaves the queue', async (signal) => {
+    await using zk = await connect(`127.0.0.1:${corral.port}`);
+    const { election, lock, semaphore } = await import('@corral/recipes');
+    const held = [
+      await lock(zk, '/line/lock').acquire(),
+      await semaphore(zk, '/line/semaphore', { permits: 1 }).acquire(),
+    ];
+    const term = await election(zk, '/line/elect').campaign();
+    const waits = [
+      ['lock', '/line/lock'],
+      ['elect', '/line/elect'],
+      ['semaphore', '/line/semaphore', '-n', '1'],
+    ];
+    const places = (): Promise<number[]> =>
+      Promise.all(waits.map(async ([, path]) => (await corral(['ls', '-R', path])).out.split('\n').length));
+    const before = await places();
+    const waiting = waits.map((words) => start([...words, '--', 'echo', 'ran']));
+    await until(async () => (await places()).every((count, at) => count > before[at]));
+    for (const { process } of waiting) process.kill(signal);
+    for (const { ended, out } of waiting) {
+      expect(await ended).toBe(128 + constants.signals[signal]);
+      expect(out()).toBe('');
+    }
+    expect(await places()).toEqual(before);
+    for (const one of held) await one.release();
+    await term.resign();
+  });
 });

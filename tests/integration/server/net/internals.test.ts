@@ -11,7 +11,10 @@ const preloading =
   ([node, args]: Command): Command => [node, ['--import', `data:text/javascript,${code}`, ...args]];
 
 test('on an untested Node, an ensemble replicates without internals, and says so', async () => {
-  const ensemble = await startEnsemble(2, { settings: { threads: 1, syncLimit: 120 }, wrap: preloading(future + fatalBinding) });
+  const ensemble = await startEnsemble(2, {
+    settings: { threads: 1, syncLimit: 120 },
+    wrap: preloading(future + fatalBinding),
+  });
   const leader = await ensemble.whole();
   const zk = await connect(ensemble.connectString, { sessionTimeout: 40_000 });
   onTestFinished(() => zk.close());
