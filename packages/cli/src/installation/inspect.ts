@@ -3,12 +3,15 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { reviewLines } from '@corral/server';
+import type { JavaOption } from '@corral/server';
 import type { ProcessState } from '../lib/context.ts';
-import { textOf } from './files.ts';
+import { debianFilesIn, startFilesIn, textOf } from './files.ts';
 import { readInstallation, withOptions } from './installation.ts';
 import type { Installation } from './installation.ts';
-import { splitFlags } from './java-options.ts';
+import { expandOptions, propertiesOf, splitFlags } from './java-options.ts';
 import { processesOf } from './java-process.ts';
+import type { JavaProcess } from './java-process.ts';
+import { propertiesIn } from './unread.ts';
 
 export interface InspectOptions {
   /** Replaces all other sources. */
@@ -31,11 +34,9 @@ export async function inspectInstallation(
   own: ProcessState,
   options: InspectOptions,
 ): Promise<Inspected> {
-  const dataDir = reviewLines(textOf(configFile))?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
-  // Trust only a process of the data's owner. Another user could fake one to inject a superuser.
-  const running = processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDir))?.uid);
+  const running = runningOn(configFile);
   const state = { env: own.env, cwd: running?.cwd ?? own.cwd, variables: {}, files: [], doubts: [] };
-  const home = accountIn('/etc/passwd', ownerOf(resolve(state.cwd, dataDir))?.uid)?.[5];
+  const home = accountIn('/etc/passwd', ownerOf(resolve(state.cwd, dataDirOf(configFile)))?.uid)?.[5];
   if (options.jvmFlags !== undefined) {
     const source = '--jvm-flags';
     return { ...(await withOptions(state, splitFlags(options.jvmFlags, source))), source, isRunning: false };
@@ -47,8 +48,8 @@ export async function inspectInstallation(
     const found = await withOptions({ ...state, env: { ...own.env, ...running.env } }, [...flags, ...added], home);
     return { ...found, source, isRunning: true };
   }
-  const confDir = dirname(configFile);
-  const prefix = /^(.*?)[\\/](etc[\\/]zookeeper|conf[^\\/]*)$/.exec(confDir)?.[1];
+  const confDir = confDirOf(configFile);
+  const prefix = usualConfDir.exec(confDir)?.[1];
   const binDir = prefix ? join(prefix, 'bin') : undefined;
   const found = await readInstallation({
     ...state,
@@ -59,7 +60,36 @@ export async function inspectInstallation(
     args: ['start'],
     mayRun: options.runStartFiles === true,
   });
-  return { ...found, source: found.files.join(', ') || `nowhere: ${confDir} has no start files`, isRunning: false };
+  const source = found.files.join(', ') || `nowhere: ${confDir} has no start files`;
+  return { ...found, unread: [...found.unread, ...lostByRestart(configFile, found)], source, isRunning: false };
+}
+
+const usualConfDir = /^(.*?)[\\/](etc[\\/]zookeeper|conf[^\\/]*)$/;
+
+/** For conf/n1/zoo.cfg, zkServer.sh reads the start files in conf, unless it is given that directory. */
+function confDirOf(configFile: string): string {
+  const own = dirname(configFile);
+  const hasOwn = usualConfDir.test(own) || [...debianFilesIn(own), ...startFilesIn(own)].length > 0;
+  return !hasOwn && usualConfDir.test(dirname(own)) ? dirname(own) : own;
+}
+
+const dataDirOf = (configFile: string): string =>
+  reviewLines(textOf(configFile))?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
+
+/** Trusts only a process of the data's owner. Another user could fake one to inject a superuser. */
+const runningOn = (configFile: string): JavaProcess | undefined =>
+  processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDirOf(configFile)))?.uid);
+
+/** The properties of a running ZooKeeper that `next` does not set, such as those from the shell that started it. */
+export function lostByRestart(configFile: string, next: Installation): JavaOption[] {
+  const running = runningOn(configFile);
+  if (running === undefined) return [];
+  const where = `an option of the running ZooKeeper (process ${running.pid})`;
+  const flags = running.flags.map((text) => ({ text, where }));
+  const kept = propertiesOf(next.applied);
+  return [...propertiesOf(expandOptions(flags, running, []))]
+    .filter(([key]) => !kept.has(key))
+    .flatMap(([key, value]) => propertiesIn(`-D${key}=${value}`, where));
 }
 
 /** The fields of a user in /etc/passwd, or of a group in /etc/group. */

@@ -10,13 +10,13 @@ import { ownHome, securityOptions } from './java-security.ts';
 import { unknown } from './shell-assignments.ts';
 import { evaluateStartFiles, scriptVariables } from './start-files.ts';
 import type { Start } from './start-files.ts';
-import { editedScripts, foreignVariables, propertiesIn, unreadVariables } from './unread.ts';
+import { editedScripts, foreignVariables, opaqueEdits, propertiesIn, unreadVariables } from './unread.ts';
 
 export interface Installation extends ShellState, JavaOptions {}
 
 /** Throws UsageError if a start file aborts. */
 export async function readInstallation(start: Start): Promise<Installation> {
-  const doubts: string[] = [];
+  const doubts = start.role === 'client' ? [] : opaqueEdits(start.binDir);
   // Bitnami's image reads JVMFLAGS_FILE before it calls the scripts.
   const { JVMFLAGS_FILE: flagsFile, ...env } = { ...start.env };
   if (flagsFile) env['JVMFLAGS'] = textOf(locate(start.cwd, flagsFile), doubts);

@@ -6,7 +6,7 @@ import { physical, locate } from './files.ts';
 import { jvmVariables } from './java-options.ts';
 
 /** `env` has only the variables from which the JVM reads options. */
-interface JavaProcess extends ProcessState {
+export interface JavaProcess extends ProcessState {
   readonly pid: number;
   readonly uid: number;
   readonly flags: readonly string[];

@@ -6,7 +6,7 @@ import { UsageError } from '../lib/exit-codes.ts';
 import { codeOf, isImageConfig } from './files.ts';
 import { readInstallation, serverEnv } from './installation.ts';
 import { jvmVariables } from './java-options.ts';
-import { foreignVariables, sourcing, unreadFiles, unreadVariables } from './unread.ts';
+import { argumentFile, foreignVariables, loadsOptions, unreadFiles, unreadVariables } from './unread.ts';
 
 /** In the image, it replaces zkServer.sh and applies the start files. Elsewhere it only names them. Throws UsageError. */
 export async function plainServerEnv(
@@ -41,14 +41,9 @@ export async function plainServerEnv(
   return serverEnv({ env, unread: [...files.filter(({ text }) => !isChosen || text === ''), ...variables] });
 }
 
-const argumentFile = /(^|\s|(FLAGS|OPTS|OPTIONS)\+?=["']?)(@|-XX:VMOptionsFile=)/;
-const commandAsOption = /(FLAGS|OPTS|OPTIONS)\+?=(.*\s)?"?(\$\(|`)/;
-
 /** True if the file is unreadable, or takes options from another file or a command. */
 function isOpaque(file: string): boolean {
   const errors: string[] = [];
   const lines = codeOf(file, errors);
-  return (
-    errors.length > 0 || lines.some((line) => [sourcing, argumentFile, commandAsOption].some((one) => one.test(line)))
-  );
+  return errors.length > 0 || lines.some(loadsOptions);
 }

@@ -1,7 +1,7 @@
 // Finds settings in places that this start does not read. The server names them, and refuses to lose a protection.
 
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { JavaOption } from '@corral/server';
 import type { Env } from '../lib/context.ts';
 import { codeOf, debianFilesIn, physical, startFilesIn } from './files.ts';
@@ -25,21 +25,46 @@ export function unreadFiles(confDir: string, read: readonly string[]): JavaOptio
     });
 }
 
-export const sourcing = /(^|[;&|]\s*|(then|do)\s+)(\.|source|eval)\s/;
+const sourcing = /(^|[;&|]\s*|(then|do)\s+)(\.|source|eval)\s/;
+const stockSourcing = /^(\.|source) \S*zkEnv\.sh\S?$/;
+export const argumentFile = /(^|\s|(FLAGS|OPTS|OPTIONS)\+?=["']?)(@|-XX:VMOptionsFile=)/;
+const commandAsOption = /(FLAGS|OPTS|OPTIONS)\+?=(.*\s)?"?(\$\(|`)/;
 
-/** Properties that were written into the script itself, or its backup, or the scripts for Windows. */
-export function editedScripts(binDir: string | undefined, script: 'zkServer' | 'zkCli'): JavaOption[] {
+/** True if the line takes options from another file or a command. */
+export const loadsOptions = (line: string): boolean =>
+  [sourcing, argumentFile, commandAsOption].some((one) => one.test(line));
+
+/** The script itself, its backups, and the scripts for Windows. */
+function scriptsIn(binDir: string | undefined, script: 'zkServer' | 'zkCli'): string[] {
   if (binDir === undefined || !existsSync(binDir)) return [];
   return readdirSync(binDir)
     .filter((name) => [`${script}.sh`, `${script}.cmd`, 'zkEnv.cmd'].some((start) => name.startsWith(start)))
     .map((name) => join(binDir, name))
-    .filter((file) => lstatSync(file).isFile())
-    .flatMap((where) => {
-      const lines = codeOf(where);
-      const sources = lines.some((line) => sourcing.test(line) && !line.includes('zkEnv.sh'));
-      return [...(sources ? [{ text: '', where }] : []), ...propertiesIn(lines.join(' '), where)];
-    });
+    .filter((file) => lstatSync(file).isFile());
 }
+
+/** Properties that were written into these scripts. */
+export const editedScripts = (binDir: string | undefined, script: 'zkServer' | 'zkCli'): JavaOption[] =>
+  scriptsIn(binDir, script).flatMap((where) => {
+    const lines = codeOf(where);
+    const sources = lines.some((line) => sourcing.test(line) && !stockSourcing.test(line));
+    return [...(sources ? [{ text: '', where }] : []), ...propertiesIn(lines.join(' '), where)];
+  });
+
+/** Apache's own script derives ZOOCFG only from its second argument. */
+const selectsFiles = /(KRB5\w+|ZOOCFGDIR)=|ZOOCFG=(?!.*(\$2|cygpath))|(^|[;&|]\s*|(then|do)\s+)cd\s/;
+const variableAsOption = /(JVMFLAGS|JAVA_\w*OPTIONS)\+?=(.*\s)?"?\$\{?(?!\w*(JVMFLAGS|JAVA_\w*OPTIONS))\w/;
+
+/** Describes the edits of Apache's zkServer.sh that may select other data or hide a setting. */
+export const opaqueEdits = (binDir: string | undefined): string[] =>
+  scriptsIn(binDir, 'zkServer').flatMap((file) => {
+    const lines = codeOf(file).map((line) => line.replace(stockSourcing, ''));
+    if (basename(file).includes('.cmd') || !lines.join().includes('QuorumPeerMain')) return [];
+    const at = lines.findIndex((line) => loadsOptions(line) || selectsFiles.test(line) || variableAsOption.test(line));
+    return at < 0
+      ? []
+      : [`${file}:${at + 1} may change settings, and Corral does not run it: move the line to zkEnv.sh`];
+  });
 
 /** Variables of Debian's service, Kafka's scripts and Cloudera's. */
 export const foreignVariables = ['JAVA_OPTS', 'KAFKA_OPTS', 'EXTRA_ARGS', 'ZOOKEEPER_SERVER_OPTS'];

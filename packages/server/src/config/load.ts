@@ -76,9 +76,13 @@ export class ConfigError extends Error {
 const defaultClientPort = 2181;
 const anyAddress = '0.0.0.0';
 
-/** Reads the configuration; throws ConfigError when it cannot be used. */
+/**
+ * Reads the configuration; throws ConfigError when it cannot be used. With `onProblems`, a readable file yields
+ * its valid settings: enough to find a running server, but never to start one.
+ */
 export function loadConfig(
-  input: Omit<LoadInput, 'readFile' | 'listDir'> & Partial<Pick<LoadInput, 'readFile' | 'listDir'>>,
+  input: Omit<LoadInput, 'readFile' | 'listDir'> &
+    Partial<Pick<LoadInput, 'readFile' | 'listDir'>> & { readonly onProblems?: (problems: readonly string[]) => void },
 ): LoadedConfig {
   const readFile = input.readFile ?? readTextFile;
   const listDir = input.listDir ?? (input.readFile === undefined ? namesIn : () => []);
@@ -106,7 +110,11 @@ export function loadConfig(
   checkSecurity(draft, imageLogins, ensemble !== undefined);
   const jaasProperties = takeJaasProperties(draft, collected.entries, readFile);
   checkLostProtections(draft, collected);
-  if (draft.problems.length > 0) throw new ConfigError([...draft.problems, ...typoHints(draft)]);
+  if (draft.problems.length > 0) {
+    const problems = [...draft.problems, ...typoHints(draft)];
+    if (input.onProblems === undefined) throw new ConfigError(problems);
+    input.onProblems(problems);
+  }
   const config: Config = {
     ...draft.values,
     myId,

@@ -1,10 +1,12 @@
 // How zkServer, corral server and doctor treat start files. tests/compat/installations compares them with Apache.
 
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '@corral/server';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { reviewFile } from '../../../../packages/cli/src/commands/doctor/configuration.ts';
 import { resolveZkServer } from '../../../../packages/cli/src/commands/server/zk-server.ts';
 import { plainServerEnv } from '../../../../packages/cli/src/installation/plain-server.ts';
@@ -15,6 +17,7 @@ const put = (name: string, text: string | Buffer): void => writeFileSync(join(cw
 const flag = '-Dzookeeper.audit.enable=true';
 const plain = `SERVER_JVMFLAGS="${flag}"`;
 const conditional = `if true; then ${plain}; fi`;
+const mainClass = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 const { PATH } = process.env;
 
 beforeEach(() => {
@@ -117,13 +120,50 @@ test.each([plain, '. secure.sh', 'JVMFLAGS=@more', 'JVMFLAGS="$(cat more)"'])(
   },
 );
 
+async function doctor(runStartFiles = false, file = 'conf/zoo.cfg'): Promise<string> {
+  const found = await reviewFile(join(cwd, file), { runStartFiles }, { env: { PATH } } as unknown as Context);
+  return found.map(({ level, text }) => `${level} ${text}`).join('\n');
+}
+
+test.each([
+  'export ZOOCFGDIR=/prod',
+  'ZOOCFG=prod.cfg',
+  'cd /prod',
+  '. "$ZOOCFGDIR/security.sh"',
+  '. security.sh; . zkEnv.sh',
+  'export KRB5_CONFIG=/prod/krb5.conf',
+  'JVMFLAGS="$(cat options)"',
+  'JVMFLAGS="$JVMFLAGS $SECURITY"',
+  'JVMFLAGS=@options',
+])('%j in the replaced script prevents a start, but no stop', async (line) => {
+  const harmless = `JVMFLAGS="-Xmx1g $JVMFLAGS"; MAIN=${mainClass}\n`;
+  put('bin/zkServer.sh.apache', harmless);
+  await zkServer();
+  put('bin/zkServer.sh.apache', harmless + line);
+  await expect(zkServer()).rejects.toThrow('zkServer.sh.apache:2');
+  expect(await doctor()).toMatch(/^problem .*zkServer\.sh\.apache:2/m);
+  await zkServer('stop');
+});
+
+test('a restart keeps the protections of the ZooKeeper that it stops', async () => {
+  mkdirSync(join(cwd, 'kept'));
+  const apache = spawn('sh', ['-c', 'echo; read line', flag, mainClass, 'conf/zoo.cfg'], { cwd });
+  onTestFinished(() => void apache.kill());
+  await once(apache.stdout, 'data');
+  await expect(zkServer('restart')).rejects.toThrow('running ZooKeeper');
+  expect(await doctor(true)).toMatch(/^problem .*running ZooKeeper/m);
+  put('conf/java.env', `if [ "$1" = start ]; then ${plain}; fi`);
+  expect((await zkServer('restart')).auditEnabled).toBe(true);
+});
+
+test('the doctor finds the start files of a zoo.cfg below the configuration directory', async () => {
+  mkdirSync(join(cwd, 'conf/n1'));
+  put('conf/n1/zoo.cfg', `dataDir=${cwd}/kept\nclientPort=1\n`);
+  put('conf/java.env', plain);
+  expect(await doctor(false, 'conf/n1/zoo.cfg')).toMatch(/^ok .*audit\.enable=true/m);
+});
+
 test('the doctor reads start files, and runs them only on request', async () => {
-  const doctor = async (runStartFiles = false): Promise<string> => {
-    const found = await reviewFile(join(cwd, 'conf/zoo.cfg'), { runStartFiles }, {
-      env: { PATH },
-    } as unknown as Context);
-    return found.map(({ level, text }) => `${level} ${text}`).join('\n');
-  };
   put('conf/java.env', plain);
   expect(await doctor()).toMatch(/^ok .*java\.env\): audit\.enable=true/m);
   put('conf/java.env', `touch '${cwd}/ran'; ${conditional}`);

@@ -73,6 +73,14 @@ test('a server is started, asked, restarted and stopped', async () => {
   expect(fs.existsSync(pidFile())).toBe(false);
 });
 
+test('an invalid setting prevents a restart, but no stop', async () => {
+  await inForeground();
+  fs.appendFileSync(path.join(directory, 'zoo.cfg'), 'audit.enable=yes\n');
+  expect((await zkServer('restart')).code).toBe(2);
+  expect((await zkServer('stop', '--dta-dir=other')).code).toBe(2);
+  expect(await zkServer('stop')).toMatchObject({ code: 0, out: 'Stopping zookeeper ... STOPPED\n' });
+});
+
 test('an unrelated process in a stale pid file is left alone', async () => {
   fs.mkdirSync(path.join(directory, 'data'));
   fs.writeFileSync(pidFile(), `${process.pid}\n`);

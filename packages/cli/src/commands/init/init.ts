@@ -82,7 +82,7 @@ export function registerInit(program: Command, context: Context): void {
 async function takeOver(file: string, flags: InitFlags, command: Command, context: Context): Promise<void> {
   const { examineHost } = await import('./zookeeper-host.ts');
   const { hostFiles, secretFile, summary } = await import('./takeover-files.ts');
-  const host = await examineHost(file, flags, context.env);
+  const host = await examineHost(file, flags, context);
   const files = hostFiles(host);
   if (flags.force !== true) refuseToOverwrite(flags.dir, [...files.keys()]);
   await writeFiles(flags.dir, files, (name) => name === secretFile);

@@ -8,9 +8,9 @@ import type { LoadedConfig } from '@corral/server';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { changedDefaults } from '../migrate/defaults.ts';
 import { accountIn, inspectAdvice, inspectInstallation, ownerOf } from '../../installation/inspect.ts';
-import type { InspectOptions } from '../../installation/inspect.ts';
+import type { InspectOptions, Inspected } from '../../installation/inspect.ts';
 import { serverEnv } from '../../installation/installation.ts';
-import type { Env } from '../../lib/context.ts';
+import type { Context } from '../../lib/context.ts';
 
 export interface Host {
   readonly configFile: string;
@@ -36,11 +36,19 @@ const notSeen =
  * Inspects the local ZooKeeper installation; throws ProblemsFound if Corral cannot replace it. If `jvmFlags` is given,
  * ZooKeeper's JVM arguments are not auto-detected.
  */
-export async function examineHost(file: string, options: InspectOptions, { PATH, HOME, USER }: Env): Promise<Host> {
+export async function examineHost(file: string, options: InspectOptions, context: Context): Promise<Host> {
+  const { PATH, HOME, USER } = context.env;
   const configFile = resolve(file);
   if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
   const env = options.runStartFiles === true ? { PATH, HOME, USER } : {};
   const java = await inspectInstallation(configFile, { env, cwd: '/' }, options);
+  const own = { env: context.env, cwd: process.cwd() };
+  // Relative paths must hold in the working directory of the unit.
+  context.enter?.({ ...own, cwd: java.cwd });
+  return hostOf(configFile, java, options).finally(() => context.enter?.(own));
+}
+
+async function hostOf(configFile: string, java: Inspected, options: InspectOptions): Promise<Host> {
   const { cwd, unread } = java;
   refuse(
     java.doubts.length === 0 ? [] : [...java.doubts, `${inspectAdvice}. Or give Java's -D arguments with --jvm-flags`],

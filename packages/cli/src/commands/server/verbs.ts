@@ -42,7 +42,8 @@ export async function runVerb(verb: Exclude<Verb, 'start-foreground'>, service: 
     return print(context, (service.foreground ?? [...command, 'server', ...argv]).map(shellQuote).join(' '));
   let loaded: LoadedConfig;
   try {
-    loaded = loadConfig({ argv, env: context.env, cwd });
+    loaded =
+      verb === 'stop' || verb === 'status' ? await ofRunning(service) : loadConfig({ argv, env: context.env, cwd });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     context.stderr.write(`the configuration cannot be used:\n${error.message}\n`);
@@ -55,6 +56,19 @@ export async function runVerb(verb: Exclude<Verb, 'start-foreground'>, service: 
     if (verb === 'stop' || code !== exitCodes.ok) return code;
   }
   return start(loaded, service);
+}
+
+/** An invalid setting must not keep anyone from stopping a server, as long as its data directory is named. */
+async function ofRunning(service: Service): Promise<LoadedConfig> {
+  const { argv, cwd, context } = service;
+  const problems: string[] = [];
+  const loaded = loadConfig({ argv, env: context.env, cwd, onProblems: (found) => problems.push(...found) });
+  if (problems.length === 0) return loaded;
+  // With further arguments, a mistyped one may have been meant to select another server.
+  const isCertain = argv.length === 1 && loaded.sources.dataDir !== 'default' && !/data-?dir/i.test(problems.join());
+  if (!isCertain || (await running(loaded, service)) === null) throw new ConfigError(problems);
+  for (const problem of problems) context.stderr.write(`warning: ${problem}\n`);
+  return loaded;
 }
 
 function print({ stdout }: Service['context'], text: string): number {

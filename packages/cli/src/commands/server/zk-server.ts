@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { binDirOf, isImageConfig, locate } from '../../installation/files.ts';
+import { lostByRestart } from '../../installation/inspect.ts';
 import { readInstallation, serverEnv } from '../../installation/installation.ts';
 import type { Installation } from '../../installation/installation.ts';
 import { unreadFiles } from '../../installation/unread.ts';
@@ -23,7 +24,9 @@ export async function resolveZkServer(service: Service): Promise<Service | undef
   if (verb === 'version' || args.includes('--help') || args.includes('-h')) return { ...service, argv: args };
   const { env, script } = context;
   const binDir = binDirOf(script, env);
-  const found = await readInstallation({ role: 'server', binDir, confDir, args, env, cwd, mayRun: true });
+  // For a restart, Apache's script calls itself with `start`.
+  const seen = verb === 'restart' ? args.with(0, 'start') : args;
+  const found = await readInstallation({ role: 'server', binDir, confDir, args: seen, env, cwd, mayRun: true });
   context.stderr.write(found.output ?? '');
   // A broken start file must not keep anyone from stopping the server.
   const starts = verb !== 'stop' && verb !== 'status';
@@ -33,6 +36,7 @@ export async function resolveZkServer(service: Service): Promise<Service | undef
   const argv = withConfigFile(args.slice(1), found, { env, starts, expectsFile });
   const file = configArgument(argv);
   const beside = file === undefined ? [] : unreadFiles(dirname(locate(found.cwd, file)), found.files);
+  if (file !== undefined && verb === 'restart') beside.push(...lostByRestart(locate(found.cwd, file), found));
   context.enter?.(found);
   const again = [...service.command, script ?? 'zkServer', ...words.slice(0, -args.length), 'start-foreground'];
   return {
