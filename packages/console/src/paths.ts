@@ -18,10 +18,8 @@ export function decodedName(name: string): string {
   }
 }
 
-/** A name for lists and titles: decoded, and for a URL, as Dubbo registers it, without the query. */
+/** A name for lists, but not for confirmations: decoded, and for a URL, as Dubbo registers it, without the query. */
 export const shortName = (name: string): string => decodedName(name).replace(/^([\w+.-]+:\/\/[^?]*\?).+/s, '$1…');
-
-export const shortPath = (path: string): string => path.split('/').map(shortName).join('/');
 
 /** True for the nodes that a server never deletes. */
 export const isKept = (path: string): boolean => /^\/(zookeeper(\/(config|quota))?)?$/.test(path);

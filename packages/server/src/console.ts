@@ -5,6 +5,7 @@ export { fullPath, fullRequest, relativePath } from './http/api/common/chroot.ts
 export { aclEntryJson, cursorOf, partsOfCursor, statJson } from './http/api/common/values.ts';
 export type { Feed } from './http/api/context/feed.ts';
 export type { HistoryAccess, TreeAccess } from './http/api/context/tree-access.ts';
+export { writerErrors } from './http/api/operations/session-tree.ts';
 export { startConsole } from './http/api/remote.ts';
 export type { RemoteCluster } from './http/api/remote.ts';
 export { tryOutPlan } from './http/api/subtrees/check.ts';

@@ -135,6 +135,12 @@ export const treeRoutes = {
       children: z.array(z.object({ name: z.string(), ...usage })).describe('The largest subtrees, largest first'),
       others: z.object({ children: count, ...usage }).describe('The sum of the children that are not listed'),
       closed: count.describe('Nodes that the caller may not read: their data and children are not counted'),
+      oversized: z
+        .array(z.string())
+        .optional()
+        .describe(
+          'Only from `corral console`: nodes whose child lists are too large. Their descendants are not counted',
+        ),
       zxid,
     }),
   },

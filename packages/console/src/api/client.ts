@@ -40,7 +40,9 @@ export class ApiError extends Error {
   readonly problem: Problem;
 
   constructor(problem: Problem) {
-    const { code, detail } = problem;
+    const { code, title, path } = problem;
+    // The default detail names no node.
+    const detail = problem.detail === title && path !== undefined ? `${path}: ${title}` : problem.detail;
     super(`${Object.hasOwn(problems, code) ? problems[code as keyof typeof problems] : code}: ${detail}`);
     this.problem = problem;
   }

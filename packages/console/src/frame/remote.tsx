@@ -85,6 +85,11 @@ export function ServerOnlyPage({ id }: Pick<PageRow, 'id'>) {
           {t.command} <code>{commands[id]}</code>
         </p>
       )}
+      {id === 'load' && (
+        <p>
+          {t.withCorral} <code>corral top clients</code>
+        </p>
+      )}
     </Page>
   );
 }

@@ -19,8 +19,10 @@ const tones: Partial<Record<Kind, Tone>> = {
   leaderFound: 'accent',
 };
 
-const textOf = (kind: Kind, server: number): string =>
-  kind === 'started' && remote() ? remoteText.started : events[kind](server);
+function textOf(kind: Kind, server: number | null): string {
+  if (server === null && (kind === 'memberDown' || kind === 'memberUp')) return remoteText[kind];
+  return kind === 'started' && remote() ? remoteText.started : events[kind](server!);
+}
 
 /** Shows the newest `count` elections and member changes; by default all. */
 export function Timeline({ count }: { readonly count?: number }) {
@@ -30,7 +32,7 @@ export function Timeline({ count }: { readonly count?: number }) {
         <li class={tones[kind]}>
           <span class="muted">{formatClock(time)}</span>
           <span class="grow">
-            {previous === undefined || previous === server ? textOf(kind, server!) : t.newLeader(previous, server!)}{' '}
+            {previous === undefined || previous === server ? textOf(kind, server) : t.newLeader(previous, server!)}{' '}
             {epoch !== undefined && <small class="muted one-line">epoch {epoch}</small>}
           </span>
           <small class="muted">

@@ -90,9 +90,10 @@ export const httpClient: ShellClient = {
     return { acl: acl.map((entry) => ({ ...entry, perms: bits(entry.perms) })), stat: statOf(stat) };
   },
   async countDescendants(path, options) {
-    const { total, closed } = await call('GET /space', { query: { path, limit: 1 } }, options?.signal);
+    const { total, closed, oversized } = await call('GET /space', { query: { path, limit: 1 } }, options?.signal);
     // `closed` counts unreadable nodes. Fail instead of returning a total that omits their descendants.
     if (closed > 0) throw new ZkError('NoAuth', { op: 'getAllChildrenNumber', path });
+    if (oversized) throw new ZkError('TooLarge', { op: 'getChildren', path: oversized[0] });
     return total.nodes - 1;
   },
   sync: async (_, options) => void (await call('POST /sync', {}, options?.signal)),

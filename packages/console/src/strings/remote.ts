@@ -20,6 +20,7 @@ export const t = strings({
     '客户端协议不提供这个页面的数据。Corral 服务器自带的控制台可以显示，它也可以作为成员加入 Apache 集群。',
   ],
   command: ['The nearest command is', '最接近的命令是'],
+  withCorral: ["With access to a Corral server's admin port, use", '如果能访问 Corral 服务器的管理端口，请使用'],
   needsFiles: [
     "History and restore read a member's snapshots and logs. Start corral console with --data-dir for this cluster.",
     '历史和恢复需要读取某个成员的快照和日志。请用 --data-dir 为这个集群启动 corral console。',
@@ -43,6 +44,8 @@ export const t = strings({
   load: ['Load on all servers', '所有服务器的负载'],
   outstanding: ['Outstanding requests', '未完成的请求'],
   started: ['The console started', '控制台启动'],
+  memberDown: ['The server went down', '服务器下线'],
+  memberUp: ['The server came up', '服务器上线'],
   timeline: ['Elections and member changes seen while the console was open.', '控制台打开期间观察到的选主和成员变化。'],
   scanning: [
     'Scanning the tree at a limited rate (--scan-rate). A deeper path is faster.',

@@ -2,9 +2,9 @@
 
 import { baseName, parentPath } from '@corral/protocol';
 import { useRef, useState } from 'preact/hooks';
-import { api, remote, tagOf } from '../api/client.ts';
+import { api, isProblem, remote, tagOf } from '../api/client.ts';
 import { formatCount } from '../format.ts';
-import { decodedName, joined, shortPath } from '../paths.ts';
+import { joined } from '../paths.ts';
 import { go, linkWith } from '../router.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
@@ -24,7 +24,7 @@ export function EditDialog(props: NodeDialogProps) {
   }, []);
   if (code.value) return <code.value.Editor {...props} node={code.value.node} />;
   return (
-    <Dialog wide title={t.editTitle(visible(shortPath(props.node.path)))} onClose={props.onClose}>
+    <Dialog wide title={t.editTitle(visible(props.node.path))} onClose={props.onClose}>
       {code.error === undefined ? <Loading /> : <NotLoaded />}
     </Dialog>
   );
@@ -84,9 +84,21 @@ async function empty(path: string, signal: AbortSignal, onDeleted: (count: numbe
     if (children.length === 0) return;
     for (const { name, stat } of children) if (stat?.numChildren) await empty(joined(path, name), signal, onDeleted);
     const ops = children.map(({ name }) => ({ op: 'delete' as const, path: joined(path, name) }));
-    await api('POST /multi', { body: { ops } }, signal);
+    await api('POST /multi', { body: { ops } }, signal).catch(async (error: unknown) => {
+      // If the node's children may not be listed, report that as the cause.
+      if (isProblem(error, 'NotEmpty'))
+        await api('GET /tree', { query: { path: error.problem.path!, limit: 1 } }, signal);
+      throw error;
+    });
     onDeleted(ops.length);
   }
+}
+
+/** Throws if the delete would stop halfway, at a child list that is too large. */
+async function sizeOf(path: string, signal: AbortSignal) {
+  const space = await api('GET /space', { query: { path, limit: 1 } }, signal);
+  if (space.oversized) throw new Error(t.deleteOversized(space.oversized[0]));
+  return space;
 }
 
 /** Says before a delete whether this console could undo it. */
@@ -96,10 +108,7 @@ export const RestoreHint = () =>
 /** Deleting a leaf needs one confirmation. For a subtree, the user sees its size and must type its name. */
 export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps) {
   const isLeaf = stat.numChildren === 0;
-  const size = useLoad(
-    async (signal) => (isLeaf ? null : await api('GET /space', { query: { path, limit: 1 } }, signal)),
-    [],
-  );
+  const size = useLoad(async (signal) => (isLeaf ? null : await sizeOf(path, signal)), []);
   const [typed, setTyped] = useState('');
   const [deleted, setDeleted] = useState(0);
   const stop = useUnmountSignal();
@@ -111,10 +120,10 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
     await api('DELETE /node', { query: { path }, ifMatch: tagOf(stat) }, stop);
     go(linkWith({ path: parentPath(path) }), { replace: true });
   };
-  const isConfirmed = isLeaf || (size.value !== undefined && typed === visible(decodedName(baseName(path))));
+  const isConfirmed = isLeaf || (size.value !== undefined && typed === visible(baseName(path)));
   return (
     <FormDialog
-      title={t.deleteTitle(visible(shortPath(path)))}
+      title={t.deleteTitle(visible(path))}
       verb={t.delete}
       danger
       disabled={!isConfirmed}

@@ -3,7 +3,6 @@
 import type { Node } from '@corral/api';
 import { useMemo, useState } from 'preact/hooks';
 import { api, isProblem, tagOf } from '../api/client.ts';
-import { shortPath } from '../paths.ts';
 import { route } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { t } from '../strings/tree.ts';
@@ -95,7 +94,7 @@ export function Editor({ node, onClose }: NodeDialogProps & { readonly node: Ope
     );
   }
   return (
-    <Dialog key="edit" wide title={t.editTitle(visible(shortPath(node.path)))} onClose={leave}>
+    <Dialog key="edit" wide title={t.editTitle(visible(node.path))} onClose={leave}>
       <Draft {...{ base, text, setText, form, setForm, action }} onSave={() => saveOver(base)} onCancel={leave} />
     </Dialog>
   );

@@ -61,8 +61,14 @@ function NodeDialog({ name, ...props }: Opened & { readonly onClose: () => void 
   return name === 'delete' ? <PlannedDeleteDialog {...props} /> : <CopyDialog action={name} {...props} />;
 }
 
+/** Null if the node is missing. A missing root stays an error, which names the chroot. */
+function readNode(path: string, signal: AbortSignal): Promise<Node | null> {
+  const read = api('GET /node', { query: { path } }, signal);
+  return path === '/' ? read : nullOn(read, 'NoNode');
+}
+
 function NodePanel({ path }: { readonly path: string }) {
-  const node = useLoad((signal) => nullOn(api('GET /node', { query: { path } }, signal), 'NoNode'), [path]);
+  const node = useLoad((signal) => readNode(path, signal), [path]);
   useLive('tree', node.reload, [path]);
   // A dialog keeps the node as it was when the dialog opened, whatever happens to it meanwhile.
   const [open, setOpen] = useState<Opened | undefined>(undefined);

@@ -41,6 +41,13 @@ it('on a follower, records only those changes of other members that it can date'
   expect(story(timeline).slice(2)).toEqual(['3 memberDown 2']);
 });
 
+it('records the outage of a standalone server', () => {
+  const timeline = new Timeline(undefined, 0);
+  for (const [time, state] of (['serving', 'unreachable', 'not serving', 'serving'] as const).entries())
+    timeline.surveyedStandalone({ state }, time);
+  expect(story(timeline).slice(1)).toEqual(['1 memberDown null', '3 memberUp null']);
+});
+
 it('keeps the newest 100 events', () => {
   const timeline = new Timeline(status(3, 0), 0);
   for (let epoch = 1; epoch <= 150; epoch++) timeline.sample(status(3, epoch), epoch);

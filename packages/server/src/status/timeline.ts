@@ -21,7 +21,7 @@ export class Timeline {
   events: readonly EnsembleEvent[] = [];
   #last: Sample | undefined;
   #lastLeader: number | undefined;
-  readonly #members = new Map<number, { readonly isUp: boolean; readonly time: number }>();
+  readonly #members = new Map<number | null, { readonly isUp: boolean; readonly time: number }>();
 
   /** `status` is undefined for a standalone server. */
   constructor(status: Sample | undefined, time: number) {
@@ -58,7 +58,12 @@ export class Timeline {
         this.#observed(id, state === 'serving', time);
   }
 
-  #observed(server: number, isUp: boolean, time: number): void {
+  /** Records the response of a standalone server, which has no id. */
+  surveyedStandalone({ state }: Pick<MemberStatus, 'state'>, time: number): void {
+    if (state === 'serving' || state === 'unreachable') this.#observed(null, state === 'serving', time);
+  }
+
+  #observed(server: number | null, isUp: boolean, time: number): void {
     const before = this.#members.get(server);
     this.#members.set(server, { isUp, time });
     if (before !== undefined && before.isUp !== isUp && time - before.time <= observationMsMax)

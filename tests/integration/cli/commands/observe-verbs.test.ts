@@ -149,6 +149,7 @@ describe('corral top, ping and four-letter words', () => {
     await zk.delete(path);
     const partial = await corral(['top', 'clients', '--admin', `${admin()},127.0.0.1:${corral.port}`]);
     expect(partial).toMatchObject({ code: 3, out: expect.stringContaining('web-4') as string });
+    expect(partial.err).toContain("needs a Corral server's admin port");
     for (const args of ['nodes', 'paths --by size', 'paths --limit 101', '--by reads', 'growth --session 0x1'])
       expect((await corral(['top', ...args.split(' ')])).code).toBe(2);
   });

@@ -175,6 +175,19 @@ it('names an oversized child list, fetches it once, and searches around it', asy
     matches: [{ path: '/big/other' }],
     oversized: ['/big/list'],
   });
+  expect(await own.http.call('GET /space', at('/big'))).toMatchObject({
+    total: { nodes: 3 },
+    oversized: ['/big/list'],
+  });
+  expect((await own.http.problem('POST /subtree/export', { body: { path: '/big' } })).detail).toContain(
+    "the child list of /big/list exceeds the console's limit",
+  );
+});
+
+it('names a chroot that does not exist', async () => {
+  await using own = await corralConsole(['-s', `${address}/nope`]);
+  for (const text of [own.stderr, (await own.http.problem('GET /node', at('/'))).detail])
+    expect(text).toContain('the chroot /nope does not exist');
 });
 
 it('waits for an unreachable server, and replaces an expired session', async () => {

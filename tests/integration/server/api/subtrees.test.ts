@@ -58,9 +58,15 @@ describe.each(backends)('subtrees of a %s tree', (backend) => {
     for (const change of changes) {
       const body = { change, plan: (await plan(change)).id };
       await http.call('PUT /node', { query: { path: '/e/x' }, body: { data: 'theirs' } });
-      expect((await http.problem('POST /subtree/apply', { body })).code).toBe('Conflict');
+      expect(await http.problem('POST /subtree/apply', { body })).toMatchObject({
+        code: 'Conflict',
+        detail: expect.stringContaining('(/e/x)'),
+      });
     }
     expect((await exported('/e'))[1].data).toBe('theirs');
+    const body = { change: changes[2], plan: (await plan(changes[2])).id };
+    await http.call('DELETE /node', { query: { path: '/e/x' } });
+    expect((await http.problem('POST /subtree/apply', { body })).detail).toContain('(/e)');
   });
 
   it('take several transactions for many nodes, but only one for a move', async () => {
@@ -70,6 +76,18 @@ describe.each(backends)('subtrees of a %s tree', (backend) => {
     expect((await apply(importOf('/more', await exported('/many')))).transactions).toBeGreaterThan(1);
     await apply({ action: 'delete', path: '/more', children: names.slice(1) });
     expect((await exported('/more')).map(({ path }) => path)).toEqual(['', '/n0']);
+  });
+
+  it('name a forbidden descendant, but nothing below it', async () => {
+    await createAll(await server.wire(), ['/sec', '/sec/s', '/sec/s/hidden']);
+    await http.call('PUT /acl', { query: { path: '/sec/s' }, body: { acl: [bob] } });
+    for (const problem of [
+      await http.problem('POST /subtree/export', { body: { path: '/sec' } }),
+      await http.problem('POST /subtree/plan', { body: { change: { action: 'delete', path: '/sec' } } }),
+    ]) {
+      expect(problem.detail).toMatch(/\/sec\/s: .*(log in|--auth)/);
+      expect(JSON.stringify(problem)).not.toContain('hidden');
+    }
   });
 
   it('are refused before the first write', async () => {

@@ -16,7 +16,7 @@ import { Link } from './link.ts';
 import type { LinkOptions } from './link.ts';
 import { Monitor } from './monitor.ts';
 import { NodeFeed } from './node-feed.ts';
-import { Requests, kindOf } from './requests.ts';
+import { Requests, isProblem, kindOf } from './requests.ts';
 import { Searches } from './search.ts';
 import { spaceOf } from './space.ts';
 import { Walk } from './walk.ts';
@@ -56,6 +56,15 @@ export class Cluster implements RemoteCluster {
     this.#lists = new ChildLists(this.#requests);
     this.#children = new Children(this.#requests, this.#lists);
     this.#searches = new Searches(this.#requests);
+  }
+
+  /** Opens the session. Throws if that fails, or the chroot does not exist. */
+  async check(): Promise<void> {
+    await this.link.client();
+    if (this.link.chroot === '') return;
+    await this.#requests.stat('/').catch((error: unknown) => {
+      if (isProblem(error, 'NoNode')) throw error;
+    });
   }
 
   access(signal: AbortSignal): ReturnType<RemoteCluster['access']> {

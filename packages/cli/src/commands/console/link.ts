@@ -4,7 +4,7 @@ import { ProblemError } from '@corral/api';
 import type { ProblemCode } from '@corral/api';
 import { ZkError, createClient, parseAddress } from '@corral/client';
 import type { Client } from '@corral/client';
-import { errorTable } from '@corral/protocol';
+import { byteText, errorTable } from '@corral/protocol';
 import type { Target } from '../../connection/target.ts';
 import { clientOptions, removeChroot } from '../../connection/with-client.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
@@ -23,6 +23,13 @@ const idleMs = 60_000;
 const backoffMs = { connect: 1000, login: 15_000 };
 
 const isConnected = ({ state }: Client): boolean => state === 'connected' || state === 'readonly';
+
+/** The client's message names an option that the console's user cannot set. */
+function tooLargeText({ message, op }: ZkError, path = 'a node'): string {
+  if (!message.includes('maxReplyBytes')) return message.replace(/^\w+: /, '');
+  const subject = /children/i.test(op) ? 'the child list of' : 'the reply for';
+  return `${subject} ${path} exceeds the console's limit of ${byteText(replyBytesMax)}; use the command line`;
+}
 
 export class Link {
   readonly chroot: string;
@@ -113,10 +120,16 @@ export class Link {
     if (code === 'NoAuth')
       return new ProblemError(
         code,
-        `the ACL denies this request${path ? ` on ${path}` : ''}; ${this.#loginAdvice}`,
+        `the ACL denies this request${path ? ` on ${path}` : ''}; ${this.loginAdvice}`,
         extras,
       );
-    if (code === 'TooLarge') return new ProblemError(code, message.replace(/^\w+: /, ''), extras);
+    if (code === 'TooLarge') return new ProblemError(code, tooLargeText(error, path), extras);
+    if (code === 'NoNode' && path === '/')
+      return new ProblemError(
+        code,
+        `the chroot ${this.chroot} does not exist; check the path after the server addresses`,
+        extras,
+      );
     if (code === 'SessionClosedRequireAuth')
       return new ProblemError('Unavailable', 'the server requires a login; pass --auth, or use a context with a user');
     const isOutage = error.retryable || ['SessionExpired', 'Closing', 'AuthFailed'].includes(code);
@@ -124,7 +137,7 @@ export class Link {
     return new ProblemError(code as ProblemCode, undefined, extras);
   }
 
-  get #loginAdvice(): string {
+  get loginAdvice(): string {
     const { server, auth } = this.target!;
     return parseAddress(server).credentials !== null || auth.some(({ scheme }) => scheme === 'digest')
       ? 'check the user and the password, because ZooKeeper accepts a wrong digest password without an error'

@@ -125,7 +125,7 @@ export class Monitor {
       };
       this.#timeline.sample(state, time);
       this.#timeline.surveyed(status.members, time);
-    }
+    } else if (status.members.length === 1) this.#timeline.surveyedStandalone(status.members[0], time);
     const [all, previous] = [serving.map(({ fields }) => fields), this.#previous];
     this.nodes = Number(all.at(0)?.['Node count']) || this.nodes;
     this.#previous = { time, serving };

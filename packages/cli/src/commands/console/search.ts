@@ -76,8 +76,8 @@ export class Searches {
       );
     const [{ patterns, pathLengthMax }, conditions] = [patternsOf(query), conditionsOf(query, statFields)];
     const wanted = query.contains === undefined ? undefined : Buffer.from(query.contains);
-    return async ({ path, stat, oversized }) => {
-      if (oversized !== undefined) skipped.oversized.push(path);
+    return async ({ path, stat, isOversized }) => {
+      if (isOversized === true) skipped.oversized.push(path);
       if (stat === undefined) skipped.closed++;
       if (!conditions.every((holds) => stat !== undefined && holds(stat))) return undefined;
       if (patterns.length > 0 && path.length > pathLengthMax) return void skipped.tooLong++;

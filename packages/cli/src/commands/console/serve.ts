@@ -33,7 +33,7 @@ export async function serve(invocation: Invocation<ConsoleFlags>): Promise<void>
   const first = await firstCluster(invocation);
   const clusters = [first, ...(await savedClusters(invocation)).filter(({ name }) => name !== first.name)];
   try {
-    await first.link.client().catch((error: unknown) => {
+    await first.check().catch((error: unknown) => {
       const { cause, message } = error as Error;
       // A server may come back, but a wrong password stays wrong.
       if (hasCode(cause, 'AuthFailed')) throw cause;

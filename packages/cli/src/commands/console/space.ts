@@ -15,6 +15,7 @@ export async function spaceOf({ path, by, limit }: RouteRequest<'GET /space'>['q
   const prefix = joined(path, '').length;
   const others = { children: 0, nodes: 0, bytes: 0, watches: 0 };
   const total = { nodes: 1, bytes: Buffer.byteLength(path) + top.stat!.dataLength, watches: 0 };
+  const oversized: string[] = [];
   let [children, closed] = [[] as Subtree[], 0];
   for (let at = 0; at < top.names.length; at += batchSize) {
     const names = top.names.slice(at, at + batchSize);
@@ -22,8 +23,7 @@ export async function spaceOf({ path, by, limit }: RouteRequest<'GET /space'>['q
     for (let next: Position | undefined = { parent: path, names, at: 0, below: undefined }; next !== undefined;) {
       const step = await walk.step(next);
       for (const node of step.nodes) {
-        // The total precedes a recursive delete, so it must not be too low without notice.
-        if (node.oversized !== undefined) throw node.oversized;
+        if (node.isOversized === true) oversized.push(node.path);
         if (node.stat === undefined) closed++;
         const usage = { nodes: 1, bytes: Buffer.byteLength(node.path) + (node.stat?.dataLength ?? 0) };
         add(total, usage);
@@ -37,7 +37,7 @@ export async function spaceOf({ path, by, limit }: RouteRequest<'GET /space'>['q
       add(others, smaller);
     }
   }
-  return { path, total, children, others, closed };
+  return { path, total, children, others, closed, ...(oversized.length > 0 && { oversized }) };
 }
 
 function add(sum: Space['total'], { nodes, bytes }: Pick<Subtree, 'nodes' | 'bytes'>): void {

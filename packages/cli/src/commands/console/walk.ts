@@ -19,8 +19,8 @@ export interface Visited {
   /** Undefined if the node may not be read. */
   readonly stat: Stat | undefined;
   readonly names: readonly string[];
-  /** Why its children are skipped. */
-  readonly oversized?: Error;
+  /** Its child list is too large, and is skipped. */
+  readonly isOversized?: boolean;
 }
 
 export interface Step {
@@ -71,7 +71,7 @@ export class Walk {
       return typeof names === 'string' ? absent(names) : { path, stat, names };
     } catch (error) {
       if (!isProblem(error, 'TooLarge')) throw error;
-      return { path, stat, names: [], oversized: error };
+      return { path, stat, names: [], isOversized: true };
     }
   }
 }

@@ -2,7 +2,7 @@
 
 import { ProblemError } from '@corral/api';
 import { byteText } from '@corral/protocol';
-import { fullPath } from '@corral/server/console';
+import { fullPath, writerErrors } from '@corral/server/console';
 import type { LiveTree, NodeState } from '@corral/server/history';
 import { liveTree } from '../../transfer/live-tree.ts';
 import { costOf } from './rate-limit.ts';
@@ -58,6 +58,6 @@ export function writerTree(requests: Requests, chroot: string, bytesMax: number,
     // These two may probe with a write.
     accepts: (size) => write((tree) => tree.accepts(size)),
     identities: () => write((tree) => tree.identities()),
-    error: (code, _, path, message) => new ProblemError(code, message, { path }),
+    error: writerErrors(() => link.loginAdvice),
   };
 }

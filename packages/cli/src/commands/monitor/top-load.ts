@@ -73,11 +73,12 @@ async function ask(endpoint: AdminPort, query: string, globals: GlobalOptions): 
 }
 
 const noReport = 'no load report: it needs a recent Corral, with console.mode not off';
+const needsAdmin = "this view needs a Corral server's admin port";
 
 function explained(result: AdminResult): AdminResult {
   const { at, answer, reason } = result;
   if (reason === 'not a ZooKeeper AdminServer') return { at, answer: {}, reason: `${reason}, or one with ${noReport}` };
-  if (answer === null) return result;
+  if (answer === null) return { ...result, reason: `${failureOf(result)} (${needsAdmin})` };
   const { status, detail } = answer as { status?: unknown; detail?: unknown };
   if (typeof detail !== 'string' || status === 404) return { at, answer: {}, reason: noReport };
   if (status !== 401 && status !== 403) return { at, answer: {}, reason: detail };

@@ -4,9 +4,12 @@ import type { RestorePlan } from '@corral/api';
 import { formatCount } from '../../format.ts';
 import { operations, skipReasons, t } from '../../strings/history.ts';
 import { Notice } from '../../ui/layout.tsx';
-import { NodeName } from '../../ui/node-name.tsx';
+import { Safe } from '../../ui/safe.tsx';
 import { Extent } from '../../ui/table.tsx';
 import { ChangeDiff, Operation } from './change.tsx';
+
+/** Paths are not decoded here, because /a%2Fb would read as /a/b. */
+const pathLengthMax = 2000;
 
 /** `isBrief` omits the data of deleted nodes. */
 export function Steps({
@@ -26,7 +29,7 @@ export function Steps({
             <div>
               <Operation op={step.op} />{' '}
               <code class="wraps">
-                <NodeName text={step.path} />
+                <Safe text={step.path} max={pathLengthMax} />
               </code>
             </div>
             {(total === 1 || (step.op !== 'create' && (step.op !== 'delete' || !isBrief))) && (
@@ -53,7 +56,7 @@ export function Skipped({
         {skipped.map(({ path, reason }) => (
           <div>
             <code>
-              <NodeName text={path} />
+              <Safe text={path} max={pathLengthMax} />
             </code>{' '}
             ({skipReasons[reason]})
           </div>

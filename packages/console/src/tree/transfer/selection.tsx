@@ -4,7 +4,7 @@ import { remote } from '../../api/client.ts';
 import { formatCount } from '../../format.ts';
 import { t } from '../../strings/transfer.ts';
 import { Notice } from '../../ui/layout.tsx';
-import { NodeName } from '../../ui/node-name.tsx';
+import { Safe } from '../../ui/safe.tsx';
 import type { NodeDialogProps } from '../editor.tsx';
 
 export interface SelectionProps extends NodeDialogProps {
@@ -17,7 +17,7 @@ export const selectionOf = ({ node, names }: SelectionProps) => ({ path: node.pa
 export const titleOf = (verb: string, { node, names }: SelectionProps) => (
   <>
     {verb} {names && t.childrenOf(formatCount(names.length))}
-    <NodeName text={node.path} />
+    <Safe text={node.path} />
   </>
 );
 

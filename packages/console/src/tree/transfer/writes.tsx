@@ -5,7 +5,6 @@ import { baseName, parentPath, pathProblem } from '@corral/protocol';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatCount } from '../../format.ts';
-import { decodedName } from '../../paths.ts';
 import { policies, t } from '../../strings/transfer.ts';
 import { t as tree } from '../../strings/tree.ts';
 import { FormDialog } from '../../ui/dialog.tsx';
@@ -127,7 +126,7 @@ export function PlannedDeleteDialog(props: SelectionProps) {
       confirmation={
         names
           ? { label: t.typeCount(names.length), text: String(names.length) }
-          : { label: tree.typeName, text: visible(decodedName(baseName(node.path))) }
+          : { label: tree.typeName, text: visible(baseName(node.path)) }
       }
       alternative={
         !names && (

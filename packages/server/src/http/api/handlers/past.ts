@@ -1,6 +1,5 @@
 // Handlers that replay the history: revisions, deleted nodes and restores.
 
-import { ProblemError } from '@corral/api';
 import type { Archive } from '../../../history/archive.ts';
 import { fullPath, relativeJson } from '../common/chroot.ts';
 import type { TreeCall, TreeHandlers } from '../context/call.ts';
@@ -8,6 +7,7 @@ import { deletionsPage } from '../operations/deletions.ts';
 import { Replays, searchesMax } from '../operations/replays.ts';
 import { applyRestore, planJson, planRestore } from '../operations/restore-plan.ts';
 import { revisionsPage } from '../operations/revisions.ts';
+import { ShownPlans } from '../operations/shown-plans.ts';
 
 /** A part of a plan is useless, so a plan has no deadline. It ends when its caller disconnects. */
 const plansMax = 2;
@@ -27,18 +27,22 @@ async function replayed<Q extends { readonly path: string }, T>(
 export function pastHandlers() {
   // Restores run one at a time, so that they do not invalidate each other's plans.
   const [searches, plans, restores] = [new Replays(searchesMax), new Replays(plansMax), new Replays()];
+  const shown = new ShownPlans();
   return {
     'GET /history': ({ query }, call) => replayed(searches, query, call, revisionsPage),
     'GET /history/deleted': ({ query }, call) => replayed(searches, query, call, deletionsPage),
     'GET /history/restore': ({ query }, call) =>
-      replayed(plans, query, call, async (archive, full) => planJson(await planRestore(archive, full, call), call)),
+      replayed(plans, query, call, async (archive, full) => {
+        const plan = await planRestore(archive, full, call);
+        await shown.remember(plan);
+        return planJson(plan, call);
+      }),
     'POST /history/restore': ({ body }, call) =>
       replayed(restores, body, call, async (archive, full) => {
         // A follower must plan with every change that the leader has committed.
         await call.tree.call('sync', { path: '/' });
         const plan = await planRestore(archive, full, call);
-        if (plan.id !== body.plan)
-          throw new ProblemError('Conflict', 'nodes have changed since the plan, so nothing was restored; plan again');
+        if (plan.id !== body.plan) throw await shown.conflict(body.plan, plan, 'restored');
         return applyRestore(plan, full, call);
       }),
   } satisfies Partial<TreeHandlers>;

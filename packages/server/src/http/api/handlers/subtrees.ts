@@ -4,6 +4,7 @@ import { ProblemError } from '@corral/api';
 import { HistoryError } from '../../../history/archive.ts';
 import type { TreeCall, TreeHandlers } from '../context/call.ts';
 import { applyForCaller, stepsJson } from '../operations/plans.ts';
+import { ShownPlans } from '../operations/shown-plans.ts';
 import { checkChange, checkSchedule } from '../subtrees/check.ts';
 import { planChange } from '../subtrees/plan.ts';
 import { exportOf } from '../subtrees/source.ts';
@@ -32,6 +33,7 @@ function limiter(what: string) {
 
 export function subtreeHandlers() {
   const [exporting, changing] = [limiter('exports'), limiter('changes of subtrees')];
+  const shown = new ShownPlans();
   return {
     'POST /subtree/export': ({ body }, call) => exporting(call, () => exportOf(body, call)),
     'POST /subtree/plan': ({ body: { change } }, call) =>
@@ -39,6 +41,7 @@ export function subtreeHandlers() {
         const plan = await planChange(change, call);
         await checkChange(plan, call);
         await checkSchedule(plan, call);
+        await shown.remember(plan);
         return {
           ...(await stepsJson(plan, call)),
           ...(change.action === 'move' && { transactions: 1 }),
@@ -48,8 +51,7 @@ export function subtreeHandlers() {
     'POST /subtree/apply': ({ body }, call) =>
       changing(call, async () => {
         const plan = await planChange(body.change, call);
-        if (plan.id !== body.plan)
-          throw new ProblemError('Conflict', 'nodes have changed since the plan, so nothing was written; plan again');
+        if (plan.id !== body.plan) throw await shown.conflict(body.plan, plan, 'written');
         await checkChange(plan, call);
         const { transactions, changed } = await applyForCaller(body.change.action, plan, call.tree);
         return { steps: plan.steps.length, transactions, changedMeanwhile: changed.length };

@@ -1,6 +1,6 @@
 // Gives the writer of subtrees access to this server's tree, with the permissions of an HTTP caller.
 
-import { ProblemError } from '@corral/api';
+import { ProblemError, problemOf } from '@corral/api';
 import { byteText, errorCodes, opcodes, systemPaths } from '@corral/protocol';
 import { nodeAt } from '../../../history/nodes.ts';
 import type { NodeState } from '../../../history/nodes.ts';
@@ -65,7 +65,15 @@ export function sessionTree(call: Call, bytesMax: number): LiveTree {
         ),
     accepts: (size) => Promise.resolve(size <= host.options.frameBytesMax),
     identities: () => Promise.resolve(caller.identities),
-    error: (code, _, path, message) => new ProblemError(code, message, { path }),
+    error: writerErrors(() => 'log in as a user who has the permission'),
+  };
+}
+
+/** The writer's errors name their node, because it may lie anywhere in the subtree. */
+export function writerErrors(loginAdvice: () => string): LiveTree['error'] {
+  return (code, op, path, message) => {
+    const advice = code === 'NoAuth' ? `; ${loginAdvice()}` : '';
+    return new ProblemError(code, message ?? `${op} ${path}: ${problemOf(code).title}${advice}`, { path });
   };
 }
 
