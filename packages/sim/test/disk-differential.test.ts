@@ -8,16 +8,11 @@ import { Disk, PlainFiles, PlainStorage, appendRawRecord, writeTxnPayload } from
 import type { SnapshotSource } from '@corral/core';
 import { JuteWriter, encodeText, zxidOf } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { NodeStorage } from '../../server/src/storage/node-storage.ts';
 import { promised } from '../../server/src/storage/task.ts';
 import { SimDisk } from '../src/disk/disk.ts';
 import { Random } from '../src/base/random.ts';
-
-const directories: string[] = [];
-afterEach(() => {
-  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true });
-});
 
 const simDir = '/data';
 /** Enough of a snapshot for a disk: what it holds is not read here. */
@@ -32,7 +27,10 @@ class Pair {
   #op = 0;
 
   constructor() {
-    directories.push(this.dir);
+    onTestFinished(async () => {
+      await this.do((disk, _op, done) => disk.close(done));
+      rmSync(this.dir, { recursive: true });
+    });
     const simulated = new PlainStorage(new PlainFiles(new SimDisk(new Random(1))), (change) => change());
     const sides = [[simulated, simDir] as const, [new NodeStorage(), this.dir] as const];
     this.#disks = sides.map(([storage, dir]) => {
