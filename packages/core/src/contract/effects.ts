@@ -57,7 +57,8 @@ export interface CachedAnswers {
 /** A snapshot in chunks. Call `next` until it returns null. */
 export interface SnapshotSource {
   readonly zxid: Zxid;
-  next(): Uint8Array | null;
+  /** A borrowed chunk is valid only until the next call, which reuses its memory. */
+  next(how?: 'borrow'): Uint8Array | null;
   /** Releases a snapshot that will not be read to its end. */
   abandon(): void;
 }

@@ -192,3 +192,15 @@ test('the end of a session takes a bounded amount of work for each of its nodes,
   expect(state.tree.ephemeralCount).toBe(0);
   expect(meter.most.rows).toBeLessThan(40 * owned);
 });
+
+test('borrowed chunks of a snapshot reuse their memory, and have the same bytes', () => {
+  const state = wideTree(nodes, 100);
+  const [borrowing, owning] = [snapshotOf(state, plainOptions), snapshotOf(state, plainOptions)];
+  const buffers = new Set();
+  for (let chunk = borrowing.next('borrow'); chunk !== null; chunk = borrowing.next('borrow')) {
+    expect(Buffer.compare(chunk, owning.next()!)).toBe(0);
+    buffers.add(chunk.buffer);
+  }
+  expect(owning.next()).toBeNull();
+  expect(buffers.size).toBeLessThan(4);
+});

@@ -51,7 +51,7 @@ const seal = [0, 0, 0, 1, 0x2f];
 /** Throws if the source ends early. Older data may be purged on the strength of a snapshot, so it must be complete. */
 function* sealed(source: SnapshotSource): Iterable<Uint8Array> {
   let end: number[] = [];
-  for (let chunk = source.next(); chunk !== null; chunk = source.next()) {
+  for (let chunk = source.next('borrow'); chunk !== null; chunk = source.next('borrow')) {
     end = [...end, ...chunk.subarray(-seal.length)].slice(-seal.length);
     yield chunk;
   }

@@ -24,8 +24,8 @@ export class PendingSnapshot implements SnapshotSource {
     this.zxid = source.zxid;
   }
 
-  next(): Uint8Array | null {
-    if (!this.isCancelled) return this.#source.next();
+  next(how?: 'borrow'): Uint8Array | null {
+    if (!this.isCancelled) return this.#source.next(how);
     throw new SnapshotCancelled(this.zxid);
   }
 

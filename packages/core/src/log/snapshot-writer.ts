@@ -39,15 +39,16 @@ export class SnapshotWriter {
   readonly #chunkBytes: number;
   readonly #chunks: Uint8Array[] = [];
   readonly #w: JuteWriter;
+  #spare: Uint8Array | undefined;
   #checksum = 1;
   /** Bytes of the current chunk that are already in the checksum. */
   #summed = 0;
   #finished = false;
 
-  constructor(form: SnapshotForm = 'file', chunkBytes: number = 256 * 1024) {
+  constructor(form: SnapshotForm = 'file', chunkBytes: number = 64 * 1024) {
     this.#form = form;
     this.#chunkBytes = chunkBytes;
-    this.#w = new JuteWriter(Math.min(chunkBytes, firstBytes));
+    this.#w = new JuteWriter(Math.min(chunkBytes, firstBytes), (bytes) => this.#allocate(bytes));
     if (form === 'file') {
       this.#w.int(snapshotMagic);
       this.#w.int(formatVersion);
@@ -126,6 +127,17 @@ export class SnapshotWriter {
   /** The next full chunk, which the caller owns; after `finish` also the rest. Undefined when there is none yet. */
   drain(): Uint8Array | undefined {
     return this.#chunks.shift();
+  }
+
+  /** Takes back a drained chunk. Fresh buffers would cause a full garbage collection for every 64 MiB. */
+  recycle(chunk: Uint8Array): void {
+    this.#spare = new Uint8Array(chunk.buffer);
+  }
+
+  #allocate(bytes: number): Uint8Array {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    return spare !== undefined && spare.length >= bytes ? spare : new Uint8Array(bytes);
   }
 
   #flushWhenFull(): void {

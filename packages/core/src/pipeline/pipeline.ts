@@ -14,7 +14,7 @@ import { SessionIds } from '../sessions/session-id.ts';
 import { SessionTable } from '../sessions/session-table.ts';
 import type { State } from '../state/state.ts';
 import { ReplicaStats } from '../contract/stats.ts';
-import { WatchTable, sweptPerTurn } from '../watches/watch-table.ts';
+import { WatchTable, swept } from '../watches/watch-table.ts';
 import { Admission } from './requests/admit.ts';
 import type { Next } from './requests/admit.ts';
 import { Arena } from './context/arena.ts';
@@ -32,7 +32,7 @@ import { Outstanding } from './context/outstanding.ts';
 import { Proposals } from './writes/proposals.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Throttle } from '../limits/throttle.ts';
-import { WorkBudget } from './connection/work-budget.ts';
+import { WorkBudget, costs, unitsPerTurn } from './connection/work-budget.ts';
 import { inFlightBytesMax } from './writes/write-queue.ts';
 import { AccessGuard } from './context/access-guard.ts';
 import { SessionPasswords } from '../sessions/passwords.ts';
@@ -201,8 +201,10 @@ export class Pipeline implements Next {
   /** Continues the work that exceeded the budget of the previous event loop turn. */
   turn(): void {
     const { work, watches, sessions, locals } = this.ctx;
+    // The sweep must keep up with the watches that the last turn may have added.
+    const entries = swept.perTurn + Math.min(work.spent, unitsPerTurn) / costs.watch;
     work.turn();
-    if (!watches.sweep(sweptPerTurn)) work.ask();
+    if (!watches.sweep(entries)) work.ask();
     if (this.ctx.tree.memory.slice()) work.ask();
     if (sessions.hasMore || locals.hasMore) this.sessions.expire();
     this.connections.turn();

@@ -36,11 +36,14 @@ export function snapshotOf(
   );
   const frozen = new FrozenTree(tree, (node) => writer.node(node));
   let isOpen = true;
+  let borrowed: Uint8Array | undefined;
   return {
     zxid,
-    next: () => {
+    next: (how) => {
+      if (borrowed !== undefined) writer.recycle(borrowed);
       for (;;) {
         const chunk = writer.drain();
+        borrowed = how === 'borrow' ? chunk : undefined;
         if (chunk !== undefined) return chunk;
         if (!isOpen) return null;
         // Serialize one node at a time, because a single node may hold a megabyte.

@@ -17,8 +17,8 @@ const kindBits = 4;
 
 /** Memory of a watch entry without its path, in bytes: measured, rounded up. */
 const entryBytes = 100;
-/** Entries of closed connections removed per event loop turn. */
-export const sweptPerTurn = 5000;
+/** Entries of closed connections that are removed at the close, at least in each later turn, and when memory is full. */
+export const swept = { atClose: 8, perTurn: 200, atLimit: 5000 } as const;
 /**
  * The length above which a watcher's path list is compacted: 1.5 to 2.5 times its live entries. The factor varies by
  * watcher, or all clients that watch the same paths would compact during the same event.
@@ -151,6 +151,11 @@ export class WatchTable {
       this.#freeIds.push(watcher.id);
     }
     return true;
+  }
+
+  /** False if no change at `path` can fire a watch. */
+  concerns(path: string): boolean {
+    return this.#recursivePaths.size > 0 || this.#byPath.has(path);
   }
 
   /** Fires a creation or data change: watchers of the path first, then recursive watchers of its ancestors. */

@@ -32,6 +32,7 @@ import { reporterOf } from '../logging/core-notes.ts';
 import { writeLastRestore, readLastRestore } from '../storage/last-restore.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 import { promised } from '../storage/task.ts';
+import { timeShare } from '../util/time-share.ts';
 import { timerMs } from '../util/timers.ts';
 
 export interface HostParts {
@@ -98,6 +99,7 @@ export class EngineHost {
   /** The HMAC key for the session passwords of a standalone server. */
   readonly #key: string | undefined;
   #isReplacing = false;
+  #isStopped = false;
   #isReadingPeer = false;
   /** The turn that the core requested while it handled the current read from a peer. */
   #turn: (() => void) | undefined;
@@ -172,7 +174,9 @@ export class EngineHost {
     // Nothing may be proposed while the tree is being replaced.
     if (this.#isReplacing && input.kind === 'tick') return;
     this.#isReadingPeer = input.kind === 'peerReceived';
-    this.#feed(stamped(input, moment()));
+    const at = moment();
+    if (this.#isReadingPeer && this.engine.zab?.isServing === true) timeShare.requestAt = at.now;
+    this.#feed(stamped(input, at));
     this.#isReadingPeer = false;
     const turn = this.#turn;
     this.#turn = undefined;
@@ -206,8 +210,16 @@ export class EngineHost {
     });
   }
 
-  received({ id: connection }: ClientLink, bytes: Uint8Array, start: number, end: number): void {
-    this.#feed({ kind: 'received', connection, bytes, start, end, now: performance.now(), wall: Date.now() });
+  /** Returns the work units that the bytes cost. Bulk work yields to all other requests. */
+  received({ id: connection }: ClientLink, bytes: Uint8Array, start: number, end: number, isBulk = false): number {
+    // Input that was held back may outlast its connection.
+    if (isBulk && (this.#isStopped || this.#isReplacing)) return 0;
+    const { work } = this.engine.pipeline.ctx;
+    const before = work.spent;
+    const now = performance.now();
+    if (!isBulk) timeShare.requestAt = now;
+    this.#feed({ kind: 'received', connection, bytes, start, end, now, wall: Date.now() });
+    return work.spent - before;
   }
 
   drained({ id: connection }: ClientLink, hadToWait: boolean): void {
@@ -291,6 +303,7 @@ export class EngineHost {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.engine.stopped();
     this.#shell.stop();
     this.ports?.close();

@@ -13,6 +13,7 @@ import type { Logger } from '../logging/logger.ts';
 import { endpointOf } from '../net/client.ts';
 import type { Client } from '../net/client.ts';
 import { ClientListener } from '../net/client-listener.ts';
+import { FairReads } from '../net/fair-reads.ts';
 import { MainSockets } from '../net/main-sockets.ts';
 import type { Tls } from '../security/tls-context.ts';
 import { handshakeReporter } from '../logging/core-notes.ts';
@@ -20,6 +21,7 @@ import { clientsMax } from '../metrics/process-gauges.ts';
 import { identitiesOf } from '../security/x509.ts';
 import { ClientThreads } from '../threads/client-threads.ts';
 import type { ThreadOptions } from '../threads/client-threads.ts';
+import { timeShare } from '../util/time-share.ts';
 
 interface Server {
   readonly config: Config;
@@ -58,6 +60,10 @@ export function clientPort(
   logger: Logger,
 ): ClientListener {
   const { config, host } = server;
+  const reads = new FairReads(
+    ({ link }, bytes, start, end, isBulk) => host.received(link, bytes, start, end, isBulk),
+    timeShare,
+  );
   return new ClientListener(
     {
       host: config.clientPortAddress,
@@ -79,17 +85,26 @@ export function clientPort(
       sockets: threads ?? new MainSockets(tls),
     },
     {
-      opened: ({ link, address }, { isSecure, subject }) => {
+      opened: (client, { isSecure, subject }) => {
+        const { link, address } = client;
+        reads.opened(client);
         const origin = originOf(address, isSecure);
         host.opened(link, {
           ...origin,
           identities: [...origin.identities, ...identitiesOf(subject, config.x509SuperUser)],
         });
       },
-      received: ({ link }, bytes, start, end) => host.received(link, bytes, start, end),
+      // A client thread serves from its cache once the core has no request of the connection, so none may be held back.
+      received:
+        threads === undefined
+          ? reads.received.bind(reads)
+          : ({ link }, bytes, start, end) => void host.received(link, bytes, start, end),
       drained: ({ link }, hadToWait) => host.drained(link, hadToWait),
       answered: ({ link }, answers) => host.answered(link, answers),
-      closed: ({ link }, wasCutOff) => host.closed(link, wasCutOff),
+      closed: (client, wasCutOff) => {
+        reads.release(client);
+        host.closed(client.link, wasCutOff);
+      },
       refused: refusalReporter(logger),
       word: (client, bytes) => answerWord(server.facts, client, bytes),
     },

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { ChurnMap } from '@corral/core';
 import type { CachedAnswers, Link } from '@corral/core';
 import { tlsRefusals } from '@corral/protocol';
-import { plainAddress } from './client.ts';
+import { joined, plainAddress } from './client.ts';
 import type { Client, Open, Sockets } from './client.ts';
 import { acceptHandles } from './handles.ts';
 import type { Handle } from './handles.ts';
@@ -228,11 +228,4 @@ export class ClientListener {
     this.#events.closed(client, wasCutOff);
     this.#freeIds.push(link.id);
   }
-}
-
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const all = new Uint8Array(a.length + b.length);
-  all.set(a);
-  all.set(b, a.length);
-  return all;
 }

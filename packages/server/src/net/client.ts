@@ -54,3 +54,10 @@ export const remoteOf = ({ remoteAddress = '', remotePort = 0 }: Socket): Remote
   address: plainAddress(remoteAddress),
   port: remotePort,
 });
+
+export function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
+  const all = new Uint8Array(a.length + b.length);
+  all.set(a);
+  all.set(b, a.length);
+  return all;
+}

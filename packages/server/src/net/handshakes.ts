@@ -1,6 +1,7 @@
 // Pending TLS and SASL handshakes, limited in duration and number. At the limit, the oldest handshake of the address
 // with the most is evicted, so idle connections cannot lock out other clients.
 
+import { timeShare } from '../util/time-share.ts';
 import { plainAddress } from './client.ts';
 import type { PendingSocket } from './client.ts';
 import { NothingSent } from './tls.ts';
@@ -34,6 +35,7 @@ export class Handshakes {
   run<T>(socket: PendingSocket, work: Promise<T>, done: (result: T) => void): void {
     const { max, timeoutMs, failed } = this.#options;
     if (max > 0 && this.size >= max) this.#evictOldest();
+    if (max > 0 && this.size >= max / 2) timeShare.hurry();
     const address = plainAddress(socket.remoteAddress ?? '');
     const own = this.#byAddress.get(address) ?? new Set();
     const end = (): boolean => {

@@ -7,7 +7,6 @@ import type { Handshake, Open, Remote, Sockets } from './client.ts';
 import { ClientConnection, forwardEvents } from './client-connection.ts';
 import { HandleConnection } from './handle-connection.ts';
 import type { Handle } from './handles.ts';
-import { Pacer } from './pacer.ts';
 import { readAcceptedInto, readBufferBytes, readSecuredInto } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
 import { NothingSent, acceptTls } from './tls.ts';
@@ -18,7 +17,6 @@ import { writeInSteps } from './write-in-steps.ts';
 export class MainSockets implements Sockets {
   readonly #tls: Tls | undefined;
   readonly #readBuffer = new Uint8Array(readBufferBytes);
-  readonly #pacer = new Pacer();
 
   constructor(tls: Tls | undefined) {
     this.#tls = tls;
@@ -33,7 +31,7 @@ export class MainSockets implements Sockets {
   }
 
   handshake(accepted: Socket, tlsMode: TlsMode): Handshake {
-    const policy = { isUnified: tlsMode === 'either', refusals: tlsRefusals, admitsProbe: true, pacer: this.#pacer };
+    const policy = { isUnified: tlsMode === 'either', refusals: tlsRefusals, admitsProbe: true, isPaced: true };
     const done = acceptTls(accepted, this.#tls!, policy).then(({ socket, ...tlsInfo }) => {
       if (socket.destroyed) throw new NothingSent();
       return { tlsInfo, open: opener(socket, (received) => readSecuredInto(this.#readBuffer, socket, received)) };

@@ -8,8 +8,8 @@ import type { PeerCertificate } from 'node:tls';
 import { hostsOf, namesHost, namesOf, subjectOf } from '../security/x509.ts';
 import type { Tls } from '../security/tls-context.ts';
 import { isLoopback } from '../util/addresses.ts';
+import { timeShare } from '../util/time-share.ts';
 import { isAddressOf } from './peer-allowlist.ts';
-import type { Pacer } from './pacer.ts';
 
 /** `tls`: the port requires TLS. `either`: it also accepts plaintext (port unification). */
 export type TlsMode = 'tls' | 'either';
@@ -34,8 +34,8 @@ export interface PortPolicy {
   readonly hosts?: Iterable<string>;
   /** Lets a local client with the server's certificate send `srvr` even if verification fails, for `corral health`. */
   readonly admitsProbe?: boolean;
-  /** Schedules the start of the handshake. Without it, the handshake starts immediately. */
-  readonly pacer?: Pacer;
+  /** The handshake takes milliseconds, so on a client port it yields to ordinary requests. */
+  readonly isPaced?: boolean;
 }
 
 /** The peer disconnected without sending anything, as load balancer health checks do. */
@@ -52,7 +52,7 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
     if (policy.refusals !== undefined) raw.write(policy.refusals.needsTls);
     throw new Error('the peer does not use TLS, which this port requires');
   }
-  await policy.pacer?.turn();
+  if (policy.isPaced === true) await timeShare.slice('handshakes');
   if (raw.destroyed) throw new Error(unfinished);
   // tls.Server cannot take an existing context, so use a bare TLSSocket and check the verification result here.
   const socket = new TLSSocket(raw, {

@@ -3,6 +3,7 @@
 
 import { open } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { timeShare } from '../util/time-share.ts';
 import type { Block } from './log-index-file.ts';
 import { LogIndex, isDamage } from './log-index.ts';
 import type { LogFile, OpenLog } from './log-index.ts';
@@ -109,6 +110,7 @@ export class LogFileReader {
         yield { first, last: blocks[at].last, previous, bytes: noRecords };
       } else {
         const bytes = await log.read(offset, end - offset);
+        await timeShare.slice('files');
         if (bytes.length < end - offset || !areRecords(bytes)) return false;
         yield { first, last, previous, bytes };
       }

@@ -3,6 +3,7 @@
 
 import type { Stats } from 'node:fs';
 import { LogScanner, isEpochStart, logFileHeader, logHeaderBytes, markBytes } from '@corral/core/storage';
+import { timeShare } from '../util/time-share.ts';
 import { readIndex, writeIndex } from './log-index-file.ts';
 import type { Block, Stamp } from './log-index-file.ts';
 import { fieldAt, isRecord, longAt, noRecords, recordEnd, runBytes, viewOf } from './log-records.ts';
@@ -22,6 +23,7 @@ export interface OpenLog extends LogFile {
 }
 
 const stepBytes = 256 << 10;
+const recordsPerSlice = 128;
 /** After damage, the next record is searched within this distance. */
 const searchBytes = 4 << 20;
 /** As in recovery, a longer record counts as damage. */
@@ -30,6 +32,9 @@ const recordBytesMax = 1 << 28;
 const unsaved = { bytes: 1 << 20, weights: 2 };
 /** Memory of a block apart from its filter. */
 const blockWeight = 300;
+
+/** Why indexing stopped: at a record after `upTo`, at bytes that are not a whole record, or at the end of a slice. */
+type Stop = 'later' | 'unreadable' | 'slice';
 
 export const isDamage = ({ offset, end }: Block): boolean => offset === end;
 
@@ -105,7 +110,12 @@ export class LogIndex {
       bytes = await log.read(offset, length);
     // A Buffer would make the checksum code of the write path polymorphic.
     const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (this.#addRecords(plain, upTo) === 'later' || this.#offset > offset) return;
+    let stop: Stop = 'slice';
+    while (stop === 'slice') {
+      await timeShare.slice('files');
+      stop = this.#addRecords(plain.subarray(this.#offset - offset), upTo);
+    }
+    if (stop === 'later' || this.#offset > offset) return;
     // Unless the next record is known to be durable, these bytes may be a write in flight.
     if (!log.isFinished && (upTo < log.zxid || isEpochStart(upTo))) return;
     const rest = bytes.subarray(markBytes);
@@ -115,11 +125,11 @@ export class LogIndex {
     this.#stamp = { size: log.stats.size, mtimeMs: log.stats.mtimeMs };
   }
 
-  /** Returns why it stopped: at a record after `upTo`, or at bytes that are not a whole next record. */
-  #addRecords(bytes: Uint8Array, upTo: number): 'later' | 'unreadable' {
+  #addRecords(bytes: Uint8Array, upTo: number): Stop {
     const [view, base] = [viewOf(bytes), this.#offset];
     let block = this.blocks.at(-1);
-    for (let at = 0; isRecord(bytes, view, at); at = this.#offset - base) {
+    for (let at = 0, count = 0; isRecord(bytes, view, at); at = this.#offset - base) {
+      if (count++ === recordsPerSlice) return 'slice';
       const zxid = longAt(view, at + fieldAt.zxid);
       if (zxid > upTo) return 'later';
       if (zxid < this.#last) break;

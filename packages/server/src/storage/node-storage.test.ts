@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { JuteWriter } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { Disk, LogScanner, appendRecord, logHeaderBytes } from '@corral/core';
@@ -311,4 +312,37 @@ test('a log that was replaced by a copy is rewritten', async () => {
   await append(disk, 3, records(3, 3));
   await close(disk);
   expect(read('log.3').zxids).toEqual([3]);
+});
+
+/** Writes 3 MB from one buffer, which changes after each chunk. */
+async function writeLarge(name: string): Promise<Buffer> {
+  const file = await promised(new NodeStorage().create(path.join(dir, name)));
+  const [chunk, all] = [Buffer.alloc(60_000), [] as Buffer[]];
+  try {
+    for (let i = 0; i < 50; i++) {
+      all.push(Buffer.from(chunk.fill(i)));
+      await promised(file.write(chunk));
+    }
+    await promised(file.sync());
+    await promised(file.rename());
+  } finally {
+    await promised(file.discard());
+  }
+  return Buffer.concat(all);
+}
+
+test.each(['snapshot.1', 'snapshot.1.gz'])('%s is whole although its chunks share a buffer', async (name) => {
+  const written = await writeLarge(name);
+  const stored = fs.readFileSync(path.join(dir, name));
+  expect(written.equals(name.endsWith('.gz') ? gunzipSync(stored) : stored)).toBe(true);
+});
+
+test('a snapshot is synced while it is written, and fails if only that sync fails', async () => {
+  let syncedBytes = Infinity;
+  vi.spyOn(fs, 'fsync').mockImplementationOnce((fd, done) => {
+    syncedBytes = fs.fstatSync(fd).size;
+    done(new Error('EIO'));
+  });
+  await expect(writeLarge('snapshot.1')).rejects.toThrow('EIO');
+  expect(syncedBytes).toBeLessThan(2_000_000);
 });

@@ -1,16 +1,15 @@
 // The core's `Storage` on node:fs. While the server is serving, I/O runs on the thread pool.
 
-import { fsync } from 'node:fs';
-import { open, readdir, rm, stat, unlink } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { readdir, stat, unlink } from 'node:fs/promises';
 import { dirname, normalize } from 'node:path';
-import { promisify } from 'node:util';
+import { performance } from 'node:perf_hooks';
 import type { LogFile, NewFile, Storage, Task } from '@corral/core';
-import { newFileMode, renameFile, syncDirectory } from '../platform/index.ts';
-import { GzipWriter } from './gzip-writer.ts';
+import { syncDirectory } from '../platform/index.ts';
+import { AtomicFile } from './atomic-file.ts';
+import type { Runner } from './atomic-file.ts';
 import { NodeLogFile } from './log-file.ts';
 import { LoopStalls } from './loop-stalls.ts';
-import { NodeFiles, errorCode, copyPermissions, statOf, temporaryName } from './node-files.ts';
+import { NodeFiles, errorCode, statOf } from './node-files.ts';
 import { onSnapshotDisk } from './snapshot-disk.ts';
 import { verifySnapshot } from './snapshot-files.ts';
 import { task } from './task.ts';
@@ -29,8 +28,6 @@ export interface LogOptions {
   readonly syncWarningMs?: number;
 }
 
-/** Turns file system calls into a task. */
-type Runner = <T>(work: () => Promise<T>) => Task<T>;
 const limitedTask: Runner = (work) => task(() => onSnapshotDisk(work));
 
 const plainLog: LogOptions = { forceSync: true, preallocBytes: 0, warn: () => undefined };
@@ -135,75 +132,3 @@ export class NodeStorage implements Storage {
     });
   }
 }
-
-/** A file that is written under a temporary name and then renamed. Compressed if the final name ends in .gz. */
-class AtomicFile implements NewFile {
-  readonly #path: string;
-  readonly #temporary: string;
-  readonly #handle: FileHandle;
-  readonly #gzip: GzipWriter | undefined;
-  readonly #task: Runner;
-  #written = 0;
-
-  private constructor(path: string, temporary: string, handle: FileHandle, runner: Runner) {
-    this.#task = runner;
-    this.#path = path;
-    this.#temporary = temporary;
-    this.#handle = handle;
-    if (path.endsWith('.gz')) this.#gzip = new GzipWriter((bytes) => this.#append(bytes));
-  }
-
-  static async begin(path: string, runner: Runner): Promise<AtomicFile> {
-    const temporary = temporaryName(path);
-    const old = await statOf(path);
-    const handle = await open(temporary, 'wx', old === undefined ? await newFileMode(path) : old.mode & 0o777);
-    if (old !== undefined) {
-      const { mode, uid, gid } = await handle.stat();
-      // That call blocks the event loop, and is rarely needed.
-      if (mode !== old.mode || uid !== old.uid || gid !== old.gid) copyPermissions(path, handle.fd);
-    }
-    return new AtomicFile(path, temporary, handle, runner);
-  }
-
-  write(bytes: Uint8Array): Task {
-    return this.#task(() => this.#gzip?.write(bytes) ?? this.#append(bytes));
-  }
-
-  async #append(bytes: Uint8Array): Promise<void> {
-    for (let done = 0; done < bytes.length;) {
-      const { bytesWritten } = await this.#handle.write(bytes, done, bytes.length - done);
-      if (bytesWritten === 0) throw new Error('the write made no progress (0 bytes written)');
-      done += bytesWritten;
-    }
-    this.#written += bytes.length;
-  }
-
-  /** Syncs the file and verifies its size on disk, because older data may be purged once this file exists. */
-  sync(): Task<number> {
-    return this.#task(async () => {
-      await this.#gzip?.end();
-      await syncFile(this.#handle);
-      const { size } = await this.#handle.stat();
-      if (size !== this.#written)
-        throw new Error(`wrote ${this.#written} bytes, but the file has ${size} bytes on disk`);
-      return size;
-    });
-  }
-
-  rename(): Task {
-    return this.#task(async () => {
-      await this.#handle.close();
-      await renameFile(this.#temporary, this.#path);
-    });
-  }
-
-  discard(): Task {
-    return this.#task(async () => {
-      await this.#handle.close().catch(() => undefined);
-      await rm(this.#temporary, { force: true }).catch(() => undefined);
-    });
-  }
-}
-
-/** Yarn's Plug'n'Play replaces FileHandle with a class whose `sync` throws. */
-const syncFile = ({ fd }: FileHandle): Promise<void> => promisify(fsync)(fd);

@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs/promises';
 import { newFileMode } from '../platform/index.ts';
+import { timeShare } from '../util/time-share.ts';
 
 const callsMax = 3;
 const chunkBytes = 64 << 10;
@@ -41,6 +42,7 @@ export async function* readChunks(file: string): AsyncGenerator<Uint8Array, void
     for (;;) {
       const { buffer, bytesRead } = await onSnapshotDisk(() => handle.read({ buffer: Buffer.allocUnsafe(chunkBytes) }));
       if (bytesRead === 0) return;
+      await timeShare.slice('files');
       yield buffer.subarray(0, bytesRead);
     }
   } finally {

@@ -10,7 +10,6 @@ import { ClientThread, Versions } from '@corral/core/threads';
 import { tlsRefusals } from '@corral/protocol';
 import { chooseInternals } from '../net/internals.ts';
 import { ClientConnection } from '../net/client-connection.ts';
-import { Pacer } from '../net/pacer.ts';
 import { sendBatch } from '../net/send-batch.ts';
 import { fastSocket, readBufferBytes, readInto, readSecuredInto } from '../net/shared-reads.ts';
 import type { Received } from '../net/shared-reads.ts';
@@ -42,7 +41,6 @@ const thread = new ClientThread({
   served: sampled.served,
 });
 const readBuffer = new Uint8Array(readBufferBytes);
-const pacer = new Pacer();
 /** Open sockets by serial number. */
 const sockets = new Map<number, Socket>();
 let tls: Tls | undefined;
@@ -72,7 +70,7 @@ async function handshake(serial: number, raw: Socket, tlsMode: TlsMode): Promise
       isUnified: tlsMode === 'either',
       refusals: tlsRefusals,
       admitsProbe: true,
-      pacer,
+      isPaced: true,
     });
     if (socket.destroyed) throw new NothingSent();
     post({ kind: 'opened', serial, tlsInfo });

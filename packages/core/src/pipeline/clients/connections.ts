@@ -4,7 +4,7 @@ import type { ChurnMap } from '../../base/churn-map.ts';
 import type { DiskOp, Input } from '../../contract/effects.ts';
 import { invariant } from '../../base/invariant.ts';
 import type { Closer } from '../../contract/probe.ts';
-import { sweptPerTurn } from '../../watches/watch-table.ts';
+import { swept } from '../../watches/watch-table.ts';
 import type { Admission, Next } from '../requests/admit.ts';
 import { answerSasl } from '../requests/auth.ts';
 import { idleByteLoadMax } from '../requests/back-pressure.ts';
@@ -298,7 +298,7 @@ export class Connections {
     stalled.delete(connection);
     memory.forget(connection);
     watches.removeConnection(connection.id);
-    if (!watches.sweep(sweptPerTurn / 10)) work.ask();
+    if (!watches.sweep(swept.atClose)) work.ask();
     const { session } = connection;
     if (session !== undefined) this.#parts.holders.detach(session.id, connection);
   }

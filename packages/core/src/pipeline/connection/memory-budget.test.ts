@@ -136,6 +136,14 @@ describe('watches', () => {
     },
   );
 
+  test('of a closed connection do not count against the limit while they await the sweep', () => {
+    const world = new MemoryReplica({ watchTotalBytesMax: 400_000 });
+    const [leaving, staying] = [world.connect(), world.connect()];
+    for (let i = 0; leaving.exists(`/${i}`, true).err !== errorCodes.ThrottledOp;) i++;
+    world.replica.pipeline.ctx.watches.removeConnection(leaving.id);
+    expect(staying.exists('/new', true).err).toBe(errorCodes.NoNode);
+  });
+
   test('of all connections have a limit, however long the paths are', () => {
     const world = new MemoryReplica({ watchTotalBytesMax: 100_000 });
     const clients = Array.from({ length: 5 }, () => world.connect());

@@ -34,7 +34,7 @@ export const costs = {
 export const bytesShift = 6;
 
 /** Work budget of one event loop turn: about 5 ms. */
-const unitsPerTurn = 250_000;
+export const unitsPerTurn = 250_000;
 /**
  * A connection that recently used fewer work units than this is served even when the turn's budget is spent, so that
  * pings do not wait for heavy clients.

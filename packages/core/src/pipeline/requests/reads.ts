@@ -3,7 +3,7 @@
 
 import { ProtocolError, decodeText, encodeText, errorCodes, opcodes, perms, records } from '@corral/protocol';
 import type { JuteReader, JuteWriter } from '@corral/protocol';
-import { watchKinds } from '../../watches/watch-table.ts';
+import { swept, watchKinds } from '../../watches/watch-table.ts';
 import type { Identity } from '../../acl/schemes.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
@@ -109,6 +109,7 @@ function watch(request: Request, start: number, end: number, kind: number): void
 export function mayWatch(request: Request): boolean {
   const { watches, options, stats } = request.ctx;
   const { watchBytesMax = 0, watchTotalBytesMax = 0 } = options;
+  if (watchTotalBytesMax > 0 && watches.bytes >= watchTotalBytesMax) watches.sweep(swept.atLimit);
   const isFull =
     (watchBytesMax > 0 && watches.bytesOf(request.connection.id) >= watchBytesMax) ||
     (watchTotalBytesMax > 0 && watches.bytes >= watchTotalBytesMax);

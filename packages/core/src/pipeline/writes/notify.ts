@@ -46,7 +46,8 @@ export class WatchNotifier implements StateObserver {
     if (watches.size === 0) return;
     const { zxid } = header;
     const path = tree.path(node);
-    watches.fireDeleted(path, this.#deliver(eventTypes.nodeDeleted, path, tree.acl(node), zxid, path));
+    if (watches.concerns(path))
+      watches.fireDeleted(path, this.#deliver(eventTypes.nodeDeleted, path, tree.acl(node), zxid, path));
     this.#report(eventTypes.nodeDeleted);
     this.#childrenChanged(tree.parent(node), zxid, path);
   }

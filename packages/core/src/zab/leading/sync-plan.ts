@@ -46,8 +46,8 @@ export const beginningOf = ({ payload }: Entry): Uint8Array => payload.subarray(
 
 /** Send backlog, in bytes, at which a DIFF pauses. */
 export const syncBacklogMax = 1 << 20;
-/** Send backlog at which a SNAP pauses. Lower than for a DIFF, because serializing this much takes milliseconds. */
-export const snapshotBacklogMax = 1 << 19;
+/** Send backlog at which a SNAP pauses. Clients wait while this much is serialized. */
+export const snapshotBacklogMax = 1 << 16;
 
 /** Writes a committed transaction of a DIFF as PROPOSAL and COMMIT. */
 export function writeCommitted(out: JuteWriter, { zxid, payload }: Entry): void {

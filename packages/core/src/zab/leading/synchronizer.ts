@@ -188,7 +188,7 @@ export class Synchronizer {
       if (learner.link.backlog > backlogMax) return;
       learner.deadline = this.#local.now + this.#local.options.initLimitMs;
       if (learner.snapshot !== undefined) {
-        const chunk = learner.snapshot.next();
+        const chunk = learner.snapshot.next('borrow');
         if (chunk === null) learner.snapshot = undefined;
         else learner.link.send(chunk, durable);
         continue;
@@ -210,7 +210,11 @@ export class Synchronizer {
   #backlogMax(learner: LearnerProgress): number {
     const { commitLogBytes } = this.#local.options;
     if (isDiffTooLong(learner, this.#parts)) return commitLogBytes;
-    return Math.min(commitLogBytes, learner.snapshot === undefined ? syncBacklogMax : snapshotBacklogMax);
+    // A SNAP goes in short steps, unless the writes that the learner needs afterward pile up.
+    const { history } = this.#local;
+    const behindBytes = history.bytes * (1 - history.indexAfter(learner.cursor) / Math.max(1, history.length));
+    const isPaced = learner.snapshot !== undefined && behindBytes < commitLogBytes / 8;
+    return Math.min(commitLogBytes, isPaced ? snapshotBacklogMax : syncBacklogMax);
   }
 
   #complete(learner: LearnerProgress): void {
