@@ -1,7 +1,6 @@
 // The HTTP client with which one member queries the HTTP API of another.
 
 import { once } from 'node:events';
-import { get } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 
@@ -37,6 +36,8 @@ export async function getJson(
     await once(raw, 'connect');
     const socket = startTls === undefined ? raw : await startTls(raw);
     const headers = { host: url.host, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
+    // An import would evaluate every export of the module, and so load Node's WebSocket client: 4 MB.
+    const { get } = process.getBuiltinModule('node:http');
     const request = get({ createConnection: () => socket, path: url.pathname + url.search, headers });
     // An error after the response headers is reported by the body stream.
     request.on('error', () => undefined);
