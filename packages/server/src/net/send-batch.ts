@@ -4,6 +4,7 @@
 import { JuteWriter } from '@corral/protocol';
 
 export interface BatchedSender {
+  readonly id: number;
   /** Sends bytes[start, end), which are valid only during the call. Must not add to the batch. */
   sendBatched(bytes: Uint8Array, start: number, end: number): void;
 }
@@ -19,9 +20,16 @@ const senders: (BatchedSender | undefined)[] = [];
 const ends: number[] = [];
 let count = 0;
 let isScheduled = false;
+let lastId = -1;
 
 /** Moves the content of `out` into the batch. */
 export function sendLater(sender: BatchedSender, out: JuteWriter): void {
+  // A single client has nothing to batch, so it needs no callback at the end of the turn.
+  if (!isScheduled && sender.id === lastId) {
+    sender.sendBatched(out.bytes, 0, out.length);
+    return out.clear();
+  }
+  lastId = sender.id;
   held.rawFrom(out.bytes, 0, out.length);
   out.clear();
   senders[count] = sender;

@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { performance } from 'node:perf_hooks';
 import type { LogFile, Task } from '@corral/core';
 import { durableWriteFlag, newFileMode } from '../platform/index.ts';
 import { blockBytes, stageFor } from './direct-io.ts';
