@@ -4,6 +4,7 @@ const suites: Readonly<Record<string, readonly [summary: string, run: () => Prom
   compare: ['Corral beside Apache, etcd or another build (default)', () => import('./suites/compare/main.ts')],
   aging: ['disk and memory of three servers during 20 GiB of writes', () => import('./suites/aging/main.ts')],
   api: ['how long HTTP requests block the event loop', () => import('./suites/api.ts')],
+  'busy-day': ['tail latency during snapshots, reconnects and the like', () => import('./suites/busy-day/main.ts')],
   changes: ['write throughput beside change streams', () => import('./suites/changes.ts')],
   clients: ['the client beside other Node clients', () => import('./suites/clients/main.ts')],
   console: ['the cost of open tabs, and the time to first paint', () => import('./suites/console.ts')],

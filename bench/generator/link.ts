@@ -1,7 +1,8 @@
 // One connection of the load generator in ZooKeeper's protocol: the handshake, the xids and the end of the session.
 // Subclasses choose the requests and handle the replies.
 
-import { closeFrame, connectFrame, replyBytes } from './requests.ts';
+import { xids } from '@corral/protocol';
+import { closeFrame, connectFrame, pingFrame, replyBytes } from './requests.ts';
 import { BadReply, FrameScanner, checkReply } from './scanner.ts';
 import { Wire } from './wire.ts';
 import type { LinkOptions } from './wire.ts';
@@ -18,8 +19,8 @@ export abstract class Link extends Wire {
   #phase: Phase = 'connecting';
   #closed: (() => void) | undefined;
 
-  constructor(options: LinkOptions) {
-    super(options.port, connectFrame);
+  constructor(options: LinkOptions, greeting = connectFrame) {
+    super(options.port, greeting);
     this.#fail = options.fail;
   }
 
@@ -40,6 +41,12 @@ export abstract class Link extends Wire {
     return at;
   }
 
+  ping(): void {
+    if (this.#phase !== 'open') return;
+    this.append(pingFrame);
+    this.flush();
+  }
+
   /** Sends closeSession, and resolves when the server has closed the socket. */
   close(): Promise<void> {
     if (this.isDestroyed) return Promise.resolve();
@@ -55,11 +62,16 @@ export abstract class Link extends Wire {
   }
 
   protected override lost(error: Error): void {
-    if (this.#phase === 'ended') this.#closed?.();
-    else this.#fail(error);
+    if (this.#phase !== 'ended') this.failed(error);
+    this.#closed?.();
+  }
+
+  protected failed(error: Error): void {
+    this.#fail(error);
   }
 
   #frameEnded(): void {
+    if (this.frame.xid === xids.ping) return;
     if (this.#phase === 'open') this.received();
     else if (this.#phase === 'connecting') this.#handshakeDone();
     else if (this.#phase === 'closing' && this.frame.xid === this.xid) this.#sessionEnded();

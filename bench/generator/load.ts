@@ -7,6 +7,6 @@ import { useTls } from './wire.ts';
 import type { Job } from './workloads.ts';
 
 const job = JSON.parse(process.argv[2] ?? '') as Job;
-if (job.tlsDirectory !== undefined) useTls(clientContext(job.tlsDirectory));
+if (job.tlsDirectory !== undefined) useTls(clientContext(job.tlsDirectory), job.ports);
 // A failure ends the process, whatever other connections are still doing.
 process.stdout.write(`${JSON.stringify(await generate(job))}\n`);

@@ -36,6 +36,7 @@ export class Turns {
   #allowed = 0;
   #sent = 0;
   #answered = 0;
+  #isAbandoned = false;
   #drained: (() => void) | undefined;
 
   constructor(options: SenderOptions, send: Send) {
@@ -45,6 +46,7 @@ export class Turns {
 
   /** Allows `count` more operations; Infinity lasts until `drain`. */
   allow(count: number): void {
+    if (this.#isAbandoned) return;
     this.#allowed += count;
     this.#fill(performance.now());
   }
@@ -56,6 +58,13 @@ export class Turns {
     if (this.#answered === this.#allowed) this.#drained?.();
   }
 
+  /** Ends an open loop after the connection is lost. Unanswered operations count with their wait so far. */
+  abandon(now: number): void {
+    this.#isAbandoned = true;
+    while (this.#answered < this.#allowed) this.#options.run.done(this.#dueAt(this.#answered++, now), now);
+    this.#drained?.();
+  }
+
   /** Resolves when all operations that were allowed are answered. */
   drain(): Promise<void> {
     if (this.#allowed === Infinity) this.#allowed = this.#sent;
@@ -63,11 +72,16 @@ export class Turns {
     return new Promise((resolve) => (this.#drained = resolve));
   }
 
-  #fill(now: number): void {
+  #dueAt(sequence: number, now: number): number {
     const { job, schedule, index } = this.#options;
+    return schedule === undefined ? now : schedule.dueAt(sequence * job.connections + index);
+  }
+
+  #fill(now: number): void {
+    const { job } = this.#options;
     while (this.#sent < this.#allowed && this.#sent - this.#answered < job.depth) {
       const sequence = this.#sent++;
-      this.#send(sequence, schedule === undefined ? now : schedule.dueAt(sequence * job.connections + index));
+      this.#send(sequence, this.#dueAt(sequence, now));
     }
   }
 }

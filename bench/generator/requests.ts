@@ -1,6 +1,6 @@
 // The requests of the benchmarks, encoded once. A run copies a frame and patches its xid and the digits of its key.
 
-import { JuteWriter, opcodes, ops, perms, records } from '@corral/protocol';
+import { JuteWriter, opcodes, ops, perms, records, xids } from '@corral/protocol';
 
 /** Size of a value unless a case names another. */
 export const dataBytes = 100;
@@ -23,18 +23,31 @@ function encode(body: (to: JuteWriter) => void): Buffer {
   return Buffer.from(to.toBytes());
 }
 
-function requestFrame(opcode: number, body: (to: JuteWriter) => void): Buffer {
+function requestFrame(opcode: number, body: (to: JuteWriter) => void, xid = 0): Buffer {
   return encode((to) => {
-    records.requestHeader.write(to, { xid: 0, type: opcode });
+    records.requestHeader.write(to, { xid, type: opcode });
     body(to);
   });
 }
 
-export const connectFrame = encode((to) => {
-  const fresh = { protocolVersion: 0, lastZxidSeen: 0n, timeOut: 30_000, sessionId: 0n, passwd: new Uint8Array(16) };
-  records.connectRequest.write(to, fresh);
-  to.bool(false);
-});
+export const sessionTimeoutMs = 30_000;
+
+export const reconnectFrame = (sessionId: bigint, passwd: Uint8Array): Buffer =>
+  encode((to) => {
+    const request = { protocolVersion: 0, lastZxidSeen: 0n, timeOut: sessionTimeoutMs, sessionId, passwd };
+    records.connectRequest.write(to, request);
+    to.bool(false);
+  });
+
+export const connectFrame = reconnectFrame(0n, new Uint8Array(16));
+
+export const pingFrame = requestFrame(opcodes.ping, () => undefined, xids.ping);
+
+/** Data watches of a client that has missed no change. */
+export function setWatchesFrame(paths: string[]): Buffer {
+  const request = { relativeZxid: BigInt(Number.MAX_SAFE_INTEGER), data: paths, exist: [], child: [] };
+  return requestFrame(opcodes.setWatches, (to) => ops.setWatches.request.write(to, request), xids.setWatches);
+}
 
 export const closeFrame = requestFrame(opcodes.closeSession, () => undefined);
 
@@ -47,9 +60,9 @@ export const childrenFrame = (path: string): Buffer =>
 export const setFrame = (path: string, bytes = dataBytes): Buffer =>
   requestFrame(opcodes.setData, (to) => ops.setData.request.write(to, { path, data: valueOfSize(bytes), version: -1 }));
 
-export const createFrame = (path: string, bytes = dataBytes): Buffer =>
+export const createFrame = (path: string, bytes = dataBytes, flags = 0): Buffer =>
   requestFrame(opcodes.create, (to) =>
-    ops.create.request.write(to, { path, data: valueOfSize(bytes), acl: openAcl, flags: 0 }),
+    ops.create.request.write(to, { path, data: valueOfSize(bytes), acl: openAcl, flags }),
   );
 
 /** Makes a server catch up with the leader. */

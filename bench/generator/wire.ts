@@ -10,12 +10,13 @@ import type { SecureContext } from 'node:tls';
 const readBuffer = Buffer.allocUnsafe(256 * 1024);
 /** Connections opened at a time: a burst beyond a server's listen backlog would wait for TCP's retries. */
 const openAtATime = 32;
+const pingMs = 10_000;
 
-let secureContext: SecureContext | undefined;
+const secureContexts = new Map<number, SecureContext>();
 
-/** All later connections of this process use TLS, each with a full handshake. */
-export function useTls(context: SecureContext): void {
-  secureContext = context;
+/** All later connections of this process to these ports use TLS, each with a full handshake. */
+export function useTls(context: SecureContext, ports: readonly number[]): void {
+  for (const port of ports) secureContexts.set(port, context);
 }
 
 export interface LinkOptions {
@@ -35,6 +36,7 @@ export abstract class Wire {
 
   /** `greeting` is sent as soon as the connection is established. */
   constructor(port: number, greeting: Buffer) {
+    const secureContext = secureContexts.get(port);
     const target = {
       host: '127.0.0.1',
       port,
@@ -119,11 +121,17 @@ export abstract class Wire {
 }
 
 /** Makes `count` links, a few at a time; resolves when each has called its `ready`. */
-export async function openAll<T>(count: number, make: (index: number, ready: () => void) => T): Promise<T[]> {
+export async function openAll<T extends object>(
+  count: number,
+  make: (index: number, ready: () => void) => T,
+): Promise<T[]> {
   const links: T[] = [];
   const open = (): Promise<void> => new Promise((ready) => links.push(make(links.length, ready)));
+  // Thousands of TLS handshakes can take longer than a session timeout.
+  const pings = setInterval(() => links.forEach((link: { ping?(): void }) => link.ping?.()), pingMs).unref();
   while (links.length < count) {
     await Promise.all(Array.from({ length: Math.min(openAtATime, count - links.length) }, open));
   }
+  clearInterval(pings);
   return links;
 }

@@ -173,18 +173,19 @@ function createKind(job: Job, link: number): RequestKind {
   };
 }
 
+const fillChildAt = pathAt + fillPath(0).length - fill.childDigits;
+
+function putFillId(out: Buffer, at: number, id: number): void {
+  putDigits(out, at + fillChildAt - 1 - fill.parentDigits, Math.floor(id / fill.childrenPerParent), fill.parentDigits);
+  putDigits(out, at + fillChildAt, id, fill.childDigits);
+}
+
 function fillKind(job: Job, link: number): RequestKind {
   const path = fillPath(0);
-  const childAt = pathAt + path.length - fill.childDigits;
-  const parentAt = childAt - 1 - fill.parentDigits;
   return {
     frame: createFrame(path, valueBytesOf(job)),
     replyBytes: replyBytes.header + 4 + path.length,
-    patch: (out, at, sequence) => {
-      const id = sequence * job.connections + link;
-      putDigits(out, at + parentAt, Math.floor(id / fill.childrenPerParent), fill.parentDigits);
-      putDigits(out, at + childAt, id, fill.childDigits);
-    },
+    patch: (out, at, sequence) => putFillId(out, at, sequence * job.connections + link),
   };
 }
 
@@ -206,6 +207,16 @@ export const pipelinedWorkloads = {
     requests: (job, link) => {
       const random = randomOf(link);
       const [get, set] = [getKind(job, random), setKind(job, random)];
+      return () => (isSetOfMix(random) ? set : get);
+    },
+  },
+  mixOfFill: {
+    nodes: () => [],
+    requests: (job, link) => {
+      const random = randomOf(link);
+      const patch: RequestKind['patch'] = (out, at) => putFillId(out, at, random(nodesOf(job)));
+      const get = { ...getKind(job, random), frame: getFrame(fillPath(0)), patch };
+      const set = { ...setKind(job, random), frame: setFrame(fillPath(0)), patch };
       return () => (isSetOfMix(random) ? set : get);
     },
   },

@@ -1,9 +1,15 @@
 // Results as Markdown.
 
-import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { writeFigures } from './page.ts';
 
 export const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
+
+/** Three significant digits, thousands grouped. */
+export function number(value: number): string {
+  if (value >= 100) return whole(value);
+  return value.toFixed(value >= 10 ? 1 : 2);
+}
 
 export function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   const rule = head.map((_, column) => (column === 0 ? '---' : '--:'));
@@ -22,9 +28,5 @@ export function publish(
     '\n\n',
   );
   console.log(text);
-  if (write === '') return;
-  const page = readFileSync(write, 'utf8');
-  const figures = new RegExp(`(<!-- figures: ${suite} -->)[^]*?(<!-- end -->)`);
-  if (!figures.test(page)) throw new Error(`${write} has no <!-- figures: ${suite} --> ... <!-- end --> section`);
-  writeFileSync(write, page.replace(figures, `$1\n\n${text}\n\n$2`));
+  if (write !== '') writeFigures(write, suite, text);
 }

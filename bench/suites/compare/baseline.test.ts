@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { asset } from '../../../tests/harness/places.ts';
+import { withFigures } from '../common/page.ts';
 import { compare, publishedRatios, ratiosOf } from './baseline.ts';
 import { largeSuiteOf, suiteOf, tlsSuiteOf } from './cases.ts';
 import { planOf } from './plan.ts';
@@ -18,8 +19,8 @@ test('a ratio compares the two servers in the same round, and needs both', () =>
 });
 
 test.each([
-  [[1.5, 1.9, 2.24], true, 'SLOWER'],
-  [[1.5, 1.9, 2.26], false, 'ok'],
+  [[2, 2.5, 3].map((ratio) => 0.85 * ratio), true, 'SLOWER'],
+  [[1.5, 2.26, 2.3], false, 'ok'],
   [[1], false, 'not judged'],
 ])('rounds of %j against a baseline of 2 to 3 are slower: %s', (get, isSlower, word) => {
   expect(compare({ get: [2, 2.5, 3] }, { get })).toEqual([{ isSlower, line: expect.stringContaining(word) }]);
@@ -36,9 +37,9 @@ test.each([
 });
 
 test('the baseline follows the page, and an unreadable table is an error', () => {
-  const page = '## One server\n\n| case | ops/s | ratio |\n| --- | --: | --: |\n| get 1x1 | 7 | 3.20 |\n';
+  const page = withFigures('', 'compare-1', '| case | ratio |\n| --- | --: |\n| get 1x1 | 3.20 |\n\n| start | 1 |');
   expect(publishedRatios(page, suiteOf(1))).toEqual({ 'get 1x1': [3.2] });
-  for (const word of ['One', 'ratio', '3.20'])
+  for (const word of ['ratio', '3.20'])
     expect(() => publishedRatios(page.replace(word, 'x'), suiteOf(1))).toThrow('no table of ratios');
 });
 

@@ -1,5 +1,5 @@
 // The tables of cases, for a server alone and for an ensemble: what is run, and how many times Apache's throughput Corral
-// should reach. The cases of a round share an instance of each server, in the order here: those that grow the tree come last.
+// should reach. The cases share an instance of each server, in the order here: those that grow the tree come last.
 
 import type { Load, WorkloadName } from '../../generator/workloads.ts';
 
@@ -108,7 +108,7 @@ export type LifeKey =
 /** Report rows for the startup time, memory use and recovery time of a standalone server. */
 const standaloneLife: readonly LifeRow[] = [
   { key: 'start', name: 'process start to first answered request', unit: 's', limit: 0.4 },
-  { key: 'idle', name: 'resident memory, fresh, after 5 s', unit: 'MB', limit: 1.0 },
+  { key: 'idle', name: 'resident memory, fresh, after 12 s', unit: 'MB', limit: 1.0 },
   { key: 'fill', name: 'filling the znodes (8x112)', unit: 's', limit: undefined },
   { key: 'full', name: 'resident memory after the fill', unit: 'MB', limit: 0.5 },
   { key: 'stop', name: 'stopping with them (SIGTERM)', unit: 's', limit: undefined },
@@ -119,7 +119,7 @@ const standaloneLife: readonly LifeRow[] = [
 /** Report rows for the startup time, total memory use and recovery time of an ensemble. */
 const ensembleLife: readonly LifeRow[] = [
   { key: 'start', name: 'process start until every server answered a request', unit: 's', limit: undefined },
-  { key: 'idle', name: 'resident memory of all, fresh, after 5 s', unit: 'MB', limit: undefined },
+  { key: 'idle', name: 'resident memory of all, fresh, after 12 s', unit: 'MB', limit: undefined },
   { key: 'fill', name: 'filling the znodes (8x112)', unit: 's', limit: undefined },
   { key: 'full', name: 'resident memory of all after the fill', unit: 'MB', limit: 0.5 },
   { key: 'stop', name: 'stopping all with them (SIGTERM)', unit: 's', limit: undefined },
@@ -136,11 +136,11 @@ export interface Suite {
   /** Upper limits for the ratio of Corral's figure to Apache's. See `limitsOf` for the exception. */
   readonly limits: { readonly p99: number; readonly cpuPerOp: number };
   readonly lifeRows: readonly LifeRow[];
-  /** Prefix of the HTML comments that enclose this suite's results in the Markdown page. */
-  readonly marker: string;
-  /** Suffix of the suite's baseline file name. */
   readonly variant: '' | '-tls' | '-large' | '-etcd';
 }
+
+/** Names the results of a suite, on the page and in bench/results. */
+export const nameOf = ({ servers, variant }: Suite): string => `compare-${servers}${variant}`;
 
 const limits = { p99: 0.6, cpuPerOp: 0.45 };
 
@@ -154,7 +154,6 @@ export const largeSuiteOf = (servers: number): Suite => ({
   cases: largeCases,
   limits,
   lifeRows: [],
-  marker: servers === 1 ? 'large figures' : 'large ensemble figures',
   variant: '-large',
 });
 
@@ -173,7 +172,6 @@ export const etcdSuiteOf = (servers: number): Suite => ({
   ],
   limits,
   lifeRows: [],
-  marker: servers === 1 ? 'etcd figures' : 'etcd ensemble figures',
   variant: '-etcd',
 });
 
@@ -189,12 +187,11 @@ export const tlsSuiteOf = (servers: number): Suite => ({
   ],
   limits: { p99: 1.0, cpuPerOp: 0.6 },
   lifeRows: [],
-  marker: servers === 1 ? 'tls figures' : 'tls ensemble figures',
   variant: '-tls',
 });
 
 /** The default suite, for a standalone server (`servers` is 1) or an ensemble. */
 export const suiteOf = (servers: number): Suite =>
   servers === 1
-    ? { servers, cases: standaloneCases, limits, lifeRows: standaloneLife, marker: 'figures', variant: '' }
-    : { servers, cases: ensembleCases, limits, lifeRows: ensembleLife, marker: 'ensemble figures', variant: '' };
+    ? { servers, cases: standaloneCases, limits, lifeRows: standaloneLife, variant: '' }
+    : { servers, cases: ensembleCases, limits, lifeRows: ensembleLife, variant: '' };

@@ -1,25 +1,26 @@
 // `npm run bench`: measures Corral and Apache ZooKeeper in turns on this machine and writes the comparison down.
-// Servers alternate on fresh instances; who goes first changes from round to round.
 
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asset, store } from '../../../tests/harness/places.ts';
+import { store } from '../../../tests/harness/places.ts';
 import type { LoadResult } from '../../generator/run.ts';
+import { benchmarkPage, storeResults, writeFigures } from '../common/page.ts';
 import { Samples, inTurn } from '../common/samples.ts';
 import { whole } from '../common/table.ts';
 import { compare, publishedRatios, ratiosOf } from './baseline.ts';
 import type { Ratios } from './baseline.ts';
+import { nameOf } from './cases.ts';
 import type { BenchCase } from './cases.ts';
 import { buildEtcd } from './etcd.ts';
 import { checkOpenFiles, machineFacts, machineWarnings } from './machine.ts';
-import { measureCase, measureFailOver, measureLife, warmUp } from './measure.ts';
+import { measureCase, measureFailOver, measureLife, warmUp, warmUpCase } from './measure.ts';
 import type { LifeRun } from './measure.ts';
 import { planOf, usage } from './plan.ts';
 import type { Plan } from './plan.ts';
-import { pairedIn, render, renderBesideEtcd, renderPairs, runKey, withFigures } from './report.ts';
-import type { ServerKind, Servers } from './servers.ts';
-import { withServers } from './servers.ts';
+import { pairedIn, render, renderBesideEtcd, renderForPage, renderPairs, runKey } from './report.ts';
+import type { ServerKind, Servers, Subject } from './servers.ts';
+import { withAll, withServers } from './servers.ts';
 import { isWarm } from './stats.ts';
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -40,35 +41,50 @@ function logRun(kind: ServerKind, one: BenchCase, run: LoadResult): void {
 const runs = new Samples<LoadResult>();
 const lives = new Samples<LifeRun, ServerKind>();
 
-async function measureRound(plan: Plan, index: number): Promise<void> {
-  const { kinds, cases, timing, tls } = plan;
-  const real = inTurn(index, kinds).filter((kind) => kind !== 'canned');
-  const phase = async (title: string, order: typeof kinds, work: (servers: Servers) => Promise<void>) => {
-    log(`round ${index + 1}: ${title}`);
-    for (const kind of order) {
-      const checkout = kind === 'before' ? plan.before : undefined;
-      const settings = kind === 'corral' ? plan.settings : [];
-      await withServers({ kind, size: plan.suite.servers, tls, checkout, settings }, work);
+const subjectOf = (plan: Plan, kind: ServerKind): Subject => ({
+  kind,
+  size: plan.suite.servers,
+  tls: plan.tls,
+  checkout: kind === 'before' ? plan.before : undefined,
+  settings: kind === 'corral' ? plan.settings : [],
+});
+
+/** The rounds of a case follow each other, because the speed of a machine drifts. */
+async function measureCases({ cases, timing }: Plan, rounds: number, all: readonly Servers[]): Promise<void> {
+  for (const servers of all) await warmUp(servers, timing);
+  for (const one of cases) {
+    for (const servers of all) await warmUpCase(servers, one, timing);
+    for (let round = 0; round < rounds; round++)
+      for (const servers of inTurn(round, all)) {
+        const { kind } = servers.subject;
+        // The canned-reply server only shows the generator's limit.
+        if (kind === 'canned' && round > 0) continue;
+        const run = await measureCase(servers, one, timing);
+        runs.add(runKey(kind, one), run);
+        logRun(kind, one, run);
+      }
+  }
+}
+
+async function measureLives(plan: Plan, measure: typeof measureLife, count: number): Promise<void> {
+  const kinds = plan.kinds.filter((kind) => kind !== 'canned');
+  for (let round = 0; round < plan.rounds; round++)
+    for (const kind of inTurn(round, kinds)) {
+      const life = await withServers(subjectOf(plan, kind), (servers) => measure(servers, count));
+      lives.add(kind, life);
+      const text = Object.entries(life).map(([key, value]) => `${key} ${value.toFixed(2)}`);
+      log(`  ${kind.padEnd(6)}  ${text.join('  ')}`);
     }
-  };
-  const measureCases = async (servers: Servers): Promise<void> => {
-    await warmUp(servers, timing);
-    for (const one of cases) {
-      const run = await measureCase(servers, one, timing);
-      runs.add(runKey(servers.subject.kind, one), run);
-      logRun(servers.subject.kind, one, run);
-    }
-  };
-  const recorded = (measure: typeof measureLife, count: number) => async (servers: Servers) => {
-    const life = await measure(servers, count);
-    lives.add(servers.subject.kind, life);
-    const text = Object.entries(life).map(([key, value]) => `${key} ${value.toFixed(2)}`);
-    log(`  ${servers.subject.kind.padEnd(6)}  ${text.join('  ')}`);
-  };
-  // The canned-reply server only measures the load generator's limit, so it runs in the first round only.
-  if (cases.length > 0) await phase('cases', index === 0 ? kinds : real, measureCases);
-  if (plan.life) await phase('start, memory, recovery', real, recorded(measureLife, plan.znodes));
-  if (plan.kills > 0) await phase('fail-over', real, recorded(measureFailOver, plan.kills));
+}
+
+async function measureAll(plan: Plan): Promise<void> {
+  // Two processes of one build differ by a few percent, so each pair of `--before` gets new ones.
+  const starts = plan.before === undefined ? 1 : plan.rounds;
+  const subjects = plan.kinds.map((kind) => subjectOf(plan, kind));
+  for (let start = 0; start < starts && plan.cases.length > 0; start++)
+    await withAll(inTurn(start, subjects), (all) => measureCases(plan, plan.rounds / starts, all));
+  if (plan.life) await measureLives(plan, measureLife, plan.znodes);
+  if (plan.kills > 0) await measureLives(plan, measureFailOver, plan.kills);
 }
 
 function planOrExit(args: string[]): Plan | undefined {
@@ -99,25 +115,27 @@ async function main(): Promise<void> {
     log('building etcd; the first time takes minutes');
     await buildEtcd();
   }
-  for (let round = 0; round < plan.rounds; round++) await measureRound(plan, round);
+  await measureAll(plan);
   const hasThreads = plan.settings.some((setting) => /^threads=(?!0$)/.test(setting));
   const measured = { suite, cases: plan.cases, runs, lives, hasThreads, znodes: plan.life ? plan.znodes : 0 };
   const renderSuite = suite.variant === '-etcd' ? renderBesideEtcd : render;
   const section = (plan.before === undefined ? renderSuite : renderPairs)(measured, facts);
   process.stdout.write(`${section}\n`);
-  if (plan.json !== undefined) {
-    await writeFile(plan.json, JSON.stringify({ facts, runs: [...runs], lives: [...lives] }, undefined, 2));
-  }
-  if (plan.out !== undefined) await writeFile(plan.out, withFigures(await readFile(plan.out, 'utf8'), suite, section));
+  const results = { facts, runs: [...runs], lives: [...lives] };
+  if (plan.json !== undefined) await writeFile(plan.json, JSON.stringify(results, undefined, 2));
   if (plan.before === undefined) await compareWithBaseline(plan, ratiosOf(plan.cases, runs));
   else if (plan.cases.some((one) => pairedIn(measured, one).verdict === 'slower')) process.exitCode = 1;
+  if (plan.out === benchmarkPage && process.exitCode === 1)
+    return log('the page keeps its figures, because they are the baseline; --save-baseline replaces them');
+  if (plan.out !== undefined) writeFigures(plan.out, nameOf(suite), renderForPage(measured, facts));
+  if (plan.out === benchmarkPage) storeResults(nameOf(suite), results);
 }
 
 async function compareWithBaseline({ suite, savesBaseline }: Plan, ratios: Ratios): Promise<void> {
   const file = join(store, `baseline-${suite.servers}${suite.variant}.json`);
   const saved = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ratios) : {};
   if (existsSync(file)) log(`the ratios saved in ${file} replace the published ones`);
-  const published = publishedRatios(await readFile(asset('docs/benchmarks.md'), 'utf8'), suite);
+  const published = publishedRatios(await readFile(benchmarkPage, 'utf8'), suite);
   const verdicts = compare({ ...published, ...saved }, ratios);
   for (const { line } of verdicts) log(line);
   if (savesBaseline) await writeFile(file, `${JSON.stringify({ ...saved, ...ratios }, undefined, 2)}\n`);

@@ -2,7 +2,7 @@
 
 import { program } from '../../../tests/harness/places.ts';
 import { run } from '../../../tests/harness/process.ts';
-import { residentBytes } from '../../generator/proc.ts';
+import { cpuSeconds, residentBytes } from '../../generator/proc.ts';
 import { pause } from '../../generator/run.ts';
 import type { LoadResult } from '../../generator/run.ts';
 import { fillPath } from '../../generator/workloads.ts';
@@ -11,10 +11,12 @@ import { timed } from '../common/samples.ts';
 import type { BenchCase, LifeKey } from './cases.ts';
 import { failOvers } from './fail-over.ts';
 import type { Servers } from './servers.ts';
-import { spread, untilWarm } from './stats.ts';
+import { quietCoresMax, spread, untilWarm } from './stats.ts';
 
 const generator = program('bench/generator/load.ts');
 const settleMs = 5000;
+/** V8 releases the garbage of a start after about 8 s. */
+const idleMs = 12_000;
 /** Time that a load may take beyond the measured period: for its setup, and for the whole of a fill. */
 const graceSeconds = 600;
 const fillShape = { connections: 8, depth: 112 } as const;
@@ -25,14 +27,14 @@ export interface Timing {
   readonly warmupSeconds: number;
   /** Duration of the get/set mix that warms up the JIT compiler of a fresh server before its first case. */
   readonly firstWarmupSeconds: number;
-  /** Maximum runs of the warm-up mix and (`triesMax`) of a case. Both repeat while Java's JIT is still busy. */
+  /** Maximum runs of the warm-up mix and (`triesMax`) of a case's warm-up. Both repeat while Java's JIT is still busy. */
   readonly firstWarmupsMax: number;
   readonly triesMax: number;
 }
 
 let tags = 0;
 
-async function load(servers: Servers, job: Omit<Job, 'ports' | 'serverPids' | 'tag'>): Promise<LoadResult> {
+export async function load(servers: Servers, job: Omit<Job, 'ports' | 'serverPids' | 'tag'>): Promise<LoadResult> {
   const whole: Job = { ...job, ...(await servers.targets()), serverPids: servers.pids, tag: `t${++tags}` };
   const timeoutMs = (job.warmupSeconds + job.seconds + graceSeconds) * 1000;
   try {
@@ -44,15 +46,26 @@ async function load(servers: Servers, job: Omit<Job, 'ports' | 'serverPids' | 't
   }
 }
 
-export async function measureCase(servers: Servers, one: BenchCase, timing: Timing): Promise<LoadResult> {
+async function runCase(servers: Servers, one: BenchCase, timing: Timing): Promise<LoadResult> {
   const { handshakesPerMinute: perMinute } = one;
   const { seconds, warmupSeconds } = timing;
   const job = { ...one.load, seconds, warmupSeconds, count: 0 };
-  return untilWarm(timing.triesMax, async () => {
-    const beside = perMinute === undefined ? [] : [load(servers, { ...job, workload: 'connectChurn', perMinute })];
-    const [result] = await Promise.all([load(servers, job), ...beside]);
-    return result;
-  });
+  const beside = perMinute === undefined ? [] : [load(servers, { ...job, workload: 'connectChurn', perMinute })];
+  const [result] = await Promise.all([load(servers, job), ...beside]);
+  return result;
+}
+
+export async function measureCase(servers: Servers, one: BenchCase, timing: Timing): Promise<LoadResult> {
+  const result = await runCase(servers, one, timing);
+  await untilIdle(servers);
+  return result;
+}
+
+export async function warmUpCase(servers: Servers, one: BenchCase, timing: Timing): Promise<void> {
+  if (servers.subject.kind === 'canned') return;
+  const warmupSeconds = timing.warmupSeconds * (2 + servers.subject.size);
+  await untilWarm(timing.triesMax, () => runCase(servers, one, { ...timing, warmupSeconds }));
+  await untilIdle(servers);
 }
 
 /** Starts the servers and warms them up. */
@@ -62,12 +75,22 @@ export async function warmUp(servers: Servers, timing: Timing): Promise<void> {
   await untilWarm(timing.firstWarmupsMax, () => load(servers, { ...warmup, seconds: timing.firstWarmupSeconds }));
 }
 
+/** Waits for up to 10 s, so that a snapshot or a garbage collection does not slow down the next server's turn. */
+export async function untilIdle({ pids }: Servers): Promise<void> {
+  const stepMs = 200;
+  for (let waitedMs = 0; waitedMs < 10_000; waitedMs += stepMs) {
+    const before = cpuSeconds(pids);
+    await pause(stepMs);
+    if (cpuSeconds(pids) - before < (quietCoresMax * stepMs) / 1000) return;
+  }
+}
+
 export type LifeRun = Partial<Record<LifeKey, number>>;
 
 /** Start-up time and idle memory; with `znodes` above zero also the fill, the memory it takes, and a restart. */
 export async function measureLife(servers: Servers, znodes: number): Promise<LifeRun> {
   const start = await servers.start();
-  await pause(settleMs);
+  await pause(idleMs);
   const idle = megabytes(servers);
   return { start, idle, ...(znodes > 0 && (await measureFill(servers, znodes))) };
 }
@@ -79,8 +102,11 @@ export async function measureFailOver(servers: Servers, times: number): Promise<
   return taken === undefined ? {} : { failOver: taken.median, worstFailOver: taken.max };
 }
 
+export const fill = (servers: Servers, znodes: number): Promise<LoadResult> =>
+  load(servers, { workload: 'fill', ...fillShape, count: znodes, warmupSeconds: 0, seconds: 0 });
+
 async function measureFill(servers: Servers, znodes: number): Promise<LifeRun> {
-  const filled = await load(servers, { workload: 'fill', ...fillShape, count: znodes, warmupSeconds: 0, seconds: 0 });
+  const filled = await fill(servers, znodes);
   await pause(settleMs);
   const full = megabytes(servers);
   const stop = (await timed(() => servers.ensemble.stop('SIGTERM'))) / 1000;

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { nameOf } from './cases.ts';
 import { planOf, usage } from './plan.ts';
 
 describe('command line', () => {
@@ -9,7 +10,7 @@ describe('command line', () => {
     const plan = planOf([])!;
     expect([plan.suite.servers, plan.rounds, plan.kinds, plan.kills]).toEqual([
       1,
-      3,
+      5,
       ['corral', 'apache', 'canned'],
       0,
     ]);
@@ -47,7 +48,7 @@ describe('command line', () => {
   test('with --large measures other cases, for a place of their own on the page', () => {
     const plan = planOf(['--large', '--ensemble', '3'])!;
     expect(plan.cases.map(({ name }) => name)).toContain('get 10000x1');
-    expect([plan.suite.marker, plan.life, plan.kills]).toEqual(['large ensemble figures', false, 0]);
+    expect([nameOf(plan.suite), plan.life, plan.kills]).toEqual(['compare-3-large', false, 0]);
     expect(() => planOf(['--large', '--tls'])).toThrow('--tls does not go with --large');
   });
 
@@ -78,7 +79,7 @@ describe('command line', () => {
   test('with --etcd measures three kinds of server, for a place of their own on the page', () => {
     const plan = planOf(['--etcd', '--ensemble', '3'])!;
     expect(plan).toMatchObject({ kinds: ['corral', 'apache', 'etcd'], life: false, kills: 0 });
-    expect(plan.suite.marker).toBe('etcd ensemble figures');
+    expect(nameOf(plan.suite)).toBe('compare-3-etcd');
     expect(plan.out).toMatch(/docs[\\/]benchmarks\.md$/);
     expect(() => planOf(['--servers', 'etcd'])).toThrow('etcd is none of the servers of this run');
     expect(() => planOf(['--etcd', '--tls'])).toThrow('--etcd does not go with --tls');

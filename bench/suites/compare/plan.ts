@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { asset } from '../../../tests/harness/places.ts';
 import { pipelinedWorkloads } from '../../generator/workloads.ts';
+import { benchmarkPage } from '../common/page.ts';
 import { atRate, etcdSuiteOf, largeSuiteOf, suiteOf, tlsSuiteOf } from './cases.ts';
 import type { BenchCase, Suite } from './cases.ts';
 import type { Timing } from './measure.ts';
@@ -30,9 +30,9 @@ export const usage = `npm run bench -- [compare] [options]
   --rate N        run the cases in an open loop, at N requests a second; leaves out those of watches and sessions
   --before DIR    compare with the Corral of another checkout, which must be built, instead of with Apache; fails when a
                   case is slower than there; measures life and failover only when --only names them
-  --rounds N      rounds, medians are taken over them (3; with --before ${pairs}; with --etcd 2, and 1 of an ensemble)
-  --seconds N     measured seconds of a case (4; with --etcd 2)
-  --warmup N      warm-up seconds of a case before that (2; with --etcd 1); Apache repeats a case while Java compiles
+  --rounds N      rounds, medians are taken over them (5; with --before ${pairs})
+  --seconds N     measured seconds of a case (2; with --before 4)
+  --warmup N      warm-up seconds of a case before that (1; with --before 2); a longer warm-up precedes its first round
   --only LIST     only these: workloads (get, set, create, mix90, multi10, children, watchFanout, connectChurn), cases
                   by name ("get 64x16"), life (start, memory, recovery), or failover (of an ensemble)
   --quick         one round of one second, without the million znodes: whether it works, not how fast
@@ -47,7 +47,7 @@ export const usage = `npm run bench -- [compare] [options]
   --save-baseline store this machine's ratios to Apache in .interop/; later runs must reach them instead of the published ones
   --help          this text
 
-Servers run in turns, never at the same time, each on an empty data directory below .interop/ that is removed
+Servers get their load in turns. Each starts on an empty data directory below .interop/ that is removed
 afterwards. Needs Linux, and for Apache a JDK and Maven. Ends by itself, with an error when a server or a reply fails.`;
 
 export interface Plan {
@@ -138,20 +138,19 @@ function settingsOf({ set = [] }: Values): string[] {
   return set;
 }
 
-function usualRounds({ quick, etcd, ensemble, before }: Values): number {
+function usualRounds({ quick, before }: Values): number {
   if (quick) return 1;
-  if (etcd) return ensemble === undefined ? 2 : 1;
-  return before === undefined ? 3 : pairs;
+  return before === undefined ? 5 : pairs;
 }
 
-function timingOf({ quick, etcd, seconds, warmup }: Values): Timing {
-  const usual = quick ? 1 : etcd ? 2 : 4;
+function timingOf({ quick, before, seconds, warmup }: Values): Timing {
+  const usual = quick ? 1 : before === undefined ? 2 : 4;
   return {
     seconds: positive(seconds, usual),
     warmupSeconds: positive(warmup, usual / 2),
     firstWarmupSeconds: quick ? 1 : 5,
     firstWarmupsMax: quick ? 1 : 20,
-    triesMax: quick ? 1 : 4,
+    triesMax: quick ? 1 : 15,
   };
 }
 
@@ -160,7 +159,7 @@ function pageOf(values: Values, kinds: readonly ServerKind[]): string | undefine
   if (values.out !== undefined) return resolve(values.out);
   const isSpecial = (['quick', 'only', 'rate', 'set'] as const).some((option) => values[option] !== undefined);
   const hasAll = allKindsOf(values).every((kind) => kind === 'canned' || kinds.includes(kind));
-  return hasAll && !isSpecial ? asset('docs/benchmarks.md') : undefined;
+  return hasAll && !isSpecial ? benchmarkPage : undefined;
 }
 
 function checkoutOf(directory: string): string {

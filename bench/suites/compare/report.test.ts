@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { suiteOf } from './cases.ts';
-import { render, renderBesideEtcd, renderPairs, runKey, withFigures } from './report.ts';
+import { withFigures } from '../common/page.ts';
+import { publishedRatios } from './baseline.ts';
+import { nameOf, suiteOf } from './cases.ts';
+import { render, renderBesideEtcd, renderForPage, renderPairs, runKey } from './report.ts';
 import type { LoadResult } from '../../generator/run.ts';
 import type { LifeRun } from './measure.ts';
 import type { ServerKind } from './servers.ts';
@@ -119,19 +121,12 @@ describe('report', () => {
     expect(text).toContain('| 200 | 100 | 2.00 [2.00..2.00] | 0.50 [0.50..0.50] | 1.00 [1.00..1.00] | too few pairs |');
   });
 
-  test('replaces the figures of a page and keeps its words', () => {
-    const once = withFigures('# Title\n\nWords.\n', alone, 'first');
-    const twice = withFigures(once, alone, 'second');
-    expect(twice).toContain('# Title\n\nWords.');
-    expect(twice).toContain('second');
-    expect(twice).not.toContain('first');
-  });
-
-  test('keeps the figures of a server alone and of an ensemble apart on the page', () => {
-    const both = withFigures(withFigures('# Title\n', alone, 'one server'), three, 'three servers');
-    const again = withFigures(withFigures(both, alone, 'one again'), three, 'three again');
-    expect(again.match(/one again|three again/g)).toEqual(['one again', 'three again']);
-    expect(again).not.toMatch(/one server|three servers/);
+  test('for the page replaces its own figures only, which become the baseline', () => {
+    const first = withFigures('Words.\n', nameOf(alone), renderForPage(measured(200), []));
+    const both = withFigures(first, nameOf(three), renderForPage(measured(300), []));
+    const page = withFigures(both, nameOf(alone), renderForPage(measured(400), []));
+    expect(page).toMatch(/^Words\./);
+    expect([alone, three].map((suite) => publishedRatios(page, suite)[get.name])).toEqual([[4], [3]]);
   });
 
   test('judges an ensemble by its own targets and says that figures are of all servers', () => {

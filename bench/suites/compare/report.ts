@@ -1,7 +1,7 @@
-// Renders the results as Markdown and puts them between two markers of the page that explains them.
+// Renders the results as Markdown.
 
 import type { LoadResult } from '../../generator/run.ts';
-import { table, whole } from '../common/table.ts';
+import { number, table } from '../common/table.ts';
 import { limitsOf } from './cases.ts';
 import type { BenchCase, LifeKey, Suite } from './cases.ts';
 import type { LifeRun } from './measure.ts';
@@ -34,13 +34,6 @@ function figures(measured: Measured, kind: ServerKind, one: BenchCase): CaseFigu
   return figuresOf(measured.runs.get(runKey(kind, one)) ?? []);
 }
 
-/** Three significant digits, thousands grouped. */
-function number(value: number): string {
-  if (value >= 1000) return whole(value);
-  if (value >= 100) return value.toFixed(0);
-  return value.toFixed(value >= 10 ? 1 : 2);
-}
-
 const shown = (figure: Spread | undefined): string => (figure === undefined ? none : number(figure.median));
 const ranged = (figure: Spread | undefined): string =>
   figure === undefined ? none : `${number(figure.median)} [${number(figure.min)}..${number(figure.max)}]`;
@@ -53,11 +46,13 @@ function judged(value: number | undefined, bound: number | undefined, better: 'm
   return `${text} (${better === 'more' ? '≥' : '≤'} ${Number.isInteger(bound) ? bound.toFixed(1) : bound}: ${met ? 'met' : '**missed**'})`;
 }
 
-function rate({ opsPerSecond, generatorCores, compilerShare }: CaseFigures): string {
+function marksOf({ generatorCores, compilerShare }: CaseFigures): string {
   const heldBack = (generatorCores?.median ?? 0) > generatorCoresMax ? ' †' : '';
   const cold = (compilerShare?.median ?? 0) > compilerShareMax ? ' ‡' : '';
-  return `${ranged(opsPerSecond)}${heldBack}${cold}`;
+  return `${heldBack}${cold}`;
 }
+
+const rate = (of: CaseFigures): string => `${ranged(of.opsPerSecond)}${marksOf(of)}`;
 
 const legend = [
   `A run is noisy when others and the host took more than ${quietCoresMax} cores.`,
@@ -150,14 +145,13 @@ function openLoopTable(measured: Measured, cases: readonly BenchCase[]): string 
   return table(['p50 / p99 / max, ms', 'Corral', 'Apache', 'generator alone'], rows);
 }
 
+const lifeOf = ({ lives }: Measured, kind: ServerKind, key: LifeKey): Spread | undefined =>
+  spread((lives.get(kind) ?? []).flatMap((life) => life[key] ?? []));
+
 function lifeTable(measured: Measured, rival: 'apache' | 'before'): string {
-  const over = (kind: ServerKind, key: LifeKey): Spread | undefined => {
-    const found = (measured.lives.get(kind) ?? []).map((life) => life[key]);
-    return spread(found.filter((value) => value !== undefined));
-  };
   const rows = measured.suite.lifeRows.flatMap(({ key, name, unit, limit }) => {
-    const corral = over('corral', key);
-    const other = over(rival, key);
+    const corral = lifeOf(measured, 'corral', key);
+    const other = lifeOf(measured, rival, key);
     if (corral === undefined && other === undefined) return [];
     const bound = rival === 'apache' ? limit : undefined;
     return [[`${name}, ${unit}`, ranged(corral), ranged(other), judged(ratio(corral, other), bound, 'less')]];
@@ -254,12 +248,23 @@ export function renderPairs(measured: Measured, facts: readonly string[]): strin
   return parts.filter((part) => part !== '').join('\n\n');
 }
 
-/** Replaces the old results of this suite in the page, or appends them if there are none. */
-export function withFigures(page: string, { marker }: Suite, section: string): string {
-  const begin = `<!-- ${marker}: written by npm run bench -->`;
-  const end = `<!-- ${marker} end -->`;
-  const from = page.indexOf(begin);
-  const to = page.indexOf(end);
-  if (from < 0 || to < from) return `${page.trimEnd()}\n\n${begin}\n\n${section}\n\n${end}\n`;
-  return `${page.slice(0, from + begin.length)}\n\n${section}\n\n${page.slice(to)}`;
+/** The tables of the benchmark page: medians only. The column `ratio` is the baseline of later runs. */
+export function renderForPage(measured: Measured, facts: readonly string[]): string {
+  const [rival, title] =
+    measured.suite.variant === '-etcd' ? (['etcd', 'etcd'] as const) : (['apache', 'Apache'] as const);
+  const rows = measured.cases.map((one) => {
+    const both = [figures(measured, 'corral', one), figures(measured, rival, one)];
+    const rates = both.map((of) => `${shown(of.opsPerSecond)}${marksOf(of)}`);
+    const keys = ['p99Ms', 'serverMicrosPerOp', 'busiestThreadMicrosPerOp'] as const;
+    const pairs = keys.map((key) => both.map((of) => shown(of[key])).join(' / '));
+    return [one.name, ...rates, ratio(both[0].opsPerSecond, both[1].opsPerSecond)?.toFixed(2) ?? none, ...pairs];
+  });
+  const costs = ['p99, ms', 'CPU per operation, µs', 'busiest thread, µs'];
+  const tables = [table(['case', 'Corral, ops/s', `${title}, ops/s`, 'ratio', ...costs], rows)];
+  const lifeRows = measured.suite.lifeRows.flatMap(({ key, name, unit }) => {
+    const both = [lifeOf(measured, 'corral', key), lifeOf(measured, rival, key)];
+    return both.some(Boolean) ? [[`${name}, ${unit}`, ...both.map(shown)]] : [];
+  });
+  if (lifeRows.length > 0) tables.push(table(['', 'Corral', title], lifeRows));
+  return [...tables, `${facts.join('; ')}.`].join('\n\n');
 }

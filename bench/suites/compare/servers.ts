@@ -77,6 +77,12 @@ export async function withServers<T>(subject: Subject, work: (servers: Servers) 
   return work(new Servers(subject, ensemble)).finally(() => ensemble.close());
 }
 
+/** Like `withServers`, for servers that stay up, and so warm, while they take turns. */
+export function withAll<T>(subjects: readonly Subject[], work: (all: readonly Servers[]) => Promise<T>): Promise<T> {
+  if (subjects.length === 0) return work([]);
+  return withServers(subjects[0], (first) => withAll(subjects.slice(1), (rest) => work([first, ...rest])));
+}
+
 export class Servers {
   readonly subject: Subject;
   readonly ensemble: Ensemble;

@@ -1,0 +1,35 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { benchmarkPage, figuresIn, resultsFile } from '../common/page.ts';
+import { drawChart } from './chart.ts';
+import { latencyIn } from './latency.ts';
+import { chartFile, renderDay } from './report.ts';
+import { missesOf } from './results.ts';
+
+test('a request counts in the window in which it was due, however late its reply', () => {
+  const waits = Array.from({ length: 2000 }, (_, due) => [due, due === 999 ? 5000 : due < 1000 ? 1 : 70]);
+  const latency = latencyIn(Float64Array.from(waits.flat()), { from: 0, to: 1000 });
+  expect(latency).toEqual({ p50: 1, p99: 1, p999: 5000, max: 5000, timeline: [...Array(19).fill(1), 5000] });
+});
+
+const even = { p50: 1, p99: 10, p999: 20, max: 30, timeline: [], ms: 1, lostSessions: 0, elections: 0 };
+
+test.each([
+  ['snapshot', [{}, {}, { p99: 99 }], []],
+  ['snapshot', [{ p99: 11 }], ['p99 is 1.10']],
+  ['snapshot', [{ p999: 22 }], ['p99.9 is 1.10']],
+  ['reconnect', [{ p99: 5 }], []],
+  ['reconnect', [{ p99: 6 }], ['the limit is 0.5']],
+  ['sync', [{}, {}, { lostSessions: 2, elections: 1 }], ['2 lost sessions', '1 elections']],
+])('%s with the rounds %j misses %j', (name, rounds, misses) => {
+  const results = { [`corral ${name}`]: rounds.map((round) => ({ ...even, ...round })), [`apache ${name}`]: [even] };
+  expect(missesOf({ facts: [], perSecond: 1, results })).toEqual(misses.map((miss) => expect.stringContaining(miss)));
+});
+
+test('the page and the chart show the stored results', () => {
+  const read = (file: string) => readFileSync(file, 'utf8').replaceAll('\r', '');
+  const stored = (name: string) => JSON.parse(read(resultsFile(name)));
+  for (const name of ['busy-day', 'busy-day-tls'])
+    expect(figuresIn(read(benchmarkPage), name)).toBe(renderDay(stored(name)));
+  expect(read(chartFile)).toBe(drawChart(stored('busy-day')));
+});
