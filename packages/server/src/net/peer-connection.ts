@@ -31,8 +31,9 @@ export class PeerConnection implements PeerLink {
     this.#descriptor = descriptorOf(socket);
   }
 
+  /** 0 below the stream's high-water mark: no 'drain' would follow, so a paused synchronization would never resume. */
   get backlog(): number {
-    return this.socket.writableLength;
+    return this.socket.writableNeedDrain ? this.socket.writableLength : 0;
   }
 
   send(bytes: Uint8Array): void {
