@@ -27,15 +27,22 @@ const everyone: Recipients = () => true;
 export class LabelExchange {
   readonly #store: LabelStore;
   readonly #step: (input: InputBody) => void;
+  readonly #added: () => void;
   readonly #failed: (error: unknown) => void;
   /** Ids of the members that have just joined, and are being sent the client labels (who wrote) that they missed. */
   readonly #joining = new Set<number>();
   #queue = Promise.resolve();
   #queuedBytes = 0;
 
-  constructor(store: LabelStore, step: (input: InputBody) => void, failed: (error: unknown) => void) {
+  constructor(
+    store: LabelStore,
+    step: (input: InputBody) => void,
+    added: () => void,
+    failed: (error: unknown) => void,
+  ) {
     this.#store = store;
     this.#step = step;
+    this.#added = added;
     this.#failed = failed;
   }
 
@@ -71,7 +78,7 @@ export class LabelExchange {
       this.#store.add(record);
       added.push(record);
     }
-    void this.#store.files.flush();
+    this.#added();
     // A leader forwards the new client labels to its other learners. On a learner, this sends nothing.
     await this.#send(kind, added, (sid) => sid !== from);
   }

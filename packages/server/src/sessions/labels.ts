@@ -15,12 +15,12 @@ import type { SessionHistory } from './history.ts';
 import { LabelExchange } from './label-exchange.ts';
 import { LabelStore } from './label-store.ts';
 
-/** Minimum interval at which new client labels (name, address, identities) are stored and sent to other members. */
-const batchMs = 10;
+/** New labels are stored and sent at once. After a burst, they go in batches, because each append delays requests. */
+const batches = { burst: 20, everyMs: 50 };
 const sweepMs = 500;
 const labelsPerSweep = 1000;
 /** Time allowed for a client label (who wrote) to arrive from another member after its transaction. */
-const arrivalMs = 100;
+const arrivalMs = batches.everyMs + 100;
 /** After rejoining a leader, resend the client labels (who wrote) of this many earlier zxids: they may be lost. */
 const zxidsRepeated = 4096;
 const warningIntervalMs = 600_000;
@@ -46,7 +46,8 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   #loaded: Promise<void> | undefined;
   #sweeping: NodeJS.Timeout | undefined;
   #isFlushDue = false;
-  #flushedAt = -Infinity;
+  /** The time of the latest batch if all had been evenly spaced. */
+  #batchAt = -Infinity;
   #warnedAt = -Infinity;
   /** The Zab role objects for which client labels were exchanged, and this member's last zxid in the latest role. */
   readonly #roles = new WeakSet<object>();
@@ -57,7 +58,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     this.#logger = logger;
     this.#store = new LabelStore(new LabelFiles(snapDir, this.#failed), () => history.parts.engine().inspect());
     const send = (input: InputBody): void => (this.#stopped.signal.aborted ? undefined : step(input));
-    this.#exchange = new LabelExchange(this.#store, send, this.#failed);
+    this.#exchange = new LabelExchange(this.#store, send, () => this.#flushSoon(), this.#failed);
   }
 
   readonly #failed = (error: unknown): void => {
@@ -167,14 +168,15 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   #flushSoon(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    if (performance.now() - this.#flushedAt >= batchMs) setImmediate(() => this.flush());
-    else setTimeout(() => this.flush(), batchMs).unref();
+    const now = performance.now();
+    this.#batchAt = Math.max(this.#batchAt, now - batches.burst * batches.everyMs) + batches.everyMs;
+    if (this.#batchAt <= now) setImmediate(() => this.flush());
+    else setTimeout(() => this.flush(), this.#batchAt - now).unref();
   }
 
   /** Writes the new client labels (name, address, identities) to disk, and sends them to the other members. */
   flush(): void {
     this.#isFlushDue = false;
-    this.#flushedAt = performance.now();
     void this.#store.files.flush();
     this.#exchange.publish(this.#unpublished.splice(0));
   }

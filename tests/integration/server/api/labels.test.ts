@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { lock } from '@corral/recipes';
 import { labelsInDirectory } from '@corral/server';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { labelsInBackup } from '../../../../packages/cli/src/commands/backup/labels.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
+import { SessionLabels } from '../../../../packages/server/src/sessions/labels.ts';
 import { eventually } from '../../../harness/wait.ts';
 import { Scene } from '../../cli/backups.ts';
 import { HttpClient, apiServer } from './http.ts';
@@ -51,6 +52,21 @@ it('labels each write with the name, address and identities of its time, and kee
   const store = await openStore(scene.location, {});
   for (const labels of [labelsInDirectory(snapDir), labelsInBackup(store, (await readCatalog(store)).chains)])
     expect(await labels.labelAt(id, Number(mzxid))).toEqual(named);
+});
+
+it('appends the labels of many writers in batches, and loses none', async () => {
+  const scene = await Scene.begin();
+  const flushes = vi.spyOn(SessionLabels.prototype, 'flush');
+  onTestFinished(() => flushes.mockRestore());
+  const [startedAt, names] = [performance.now(), Array.from({ length: 100 }, (_, at) => `app-${at}`)];
+  for (const name of names) {
+    await using zk = await connect(`127.0.0.1:${scene.server!.port}`, { name });
+    await zk.set('/', '');
+  }
+  expect(flushes).toHaveBeenCalled();
+  expect(flushes.mock.calls.length).toBeLessThan(22 + (performance.now() - startedAt) / 50);
+  const stored = () => readFileSync(join(scene.dataDir, 'version-2', 'clients.0'), 'utf8');
+  await eventually(() => expect(stored().match(/app-\d+/g)).toEqual(names));
 });
 
 it('copies labels to all members, also to one that joins later, and keeps them when their member is down', async () => {
