@@ -17,7 +17,7 @@ import { checkOpenFiles, machineFacts, machineWarnings } from '../compare/machin
 import { fill, load } from '../compare/measure.ts';
 import { withAll } from '../compare/servers.ts';
 import type { ServerKind, Servers } from '../compare/servers.ts';
-import { untilWarm } from '../compare/stats.ts';
+import { quietCoresMax, untilWarm } from '../compare/stats.ts';
 import { createChildren, events, fullSizes, settings } from './events.ts';
 import type { Sizes } from './events.ts';
 import { publishDay, renderDay } from './report.ts';
@@ -75,9 +75,9 @@ async function play(round: number, chosen: readonly string[], day: Day, all: rea
     const own = chosen.filter((name) => kind === 'corral' || events[name].isCorralOnly !== true);
     if (own.length === 0) continue;
     for (const [at, result] of (await playRound(own, day, servers)).entries()) {
-      const { p50, p99, p999, max, ms, lostSessions } = result;
+      const { p50, p99, p999, max, ms, lostSessions, stealCores } = result;
       console.error(
-        `round ${round}, ${kind}, ${own[at]}: p50 ${p50}, p99 ${p99}, p99.9 ${p999}, max ${max}; ${ms} ms, ${lostSessions} lost`,
+        `round ${round}, ${kind}, ${own[at]}: p50 ${p50}, p99 ${p99}, p99.9 ${p999}, max ${max}; ${ms} ms, ${lostSessions} lost, steal ${stealCores}`,
       );
       if (round > 0) results.add(`${kind} ${own[at]}`, result);
     }
@@ -100,6 +100,8 @@ const warnings = (await machineWarnings()).map((warning) => `**warning:** ${warn
 const facts = [...(await machineFacts(kinds)), ...warnings];
 const subjects = kinds.map((kind) => ({ kind, size: 3, tls, checkout: undefined, settings }));
 const { perSecond } = await withAll(subjects, measure);
+const noisy = [...results.values()].flat().filter(({ stealCores }) => stealCores > quietCoresMax).length;
+if (noisy > 0) facts.push(`**warning:** in ${noisy} windows, the hypervisor withheld over ${quietCoresMax} cores`);
 const stored = { facts, perSecond, results: Object.fromEntries(results) };
 console.log(renderDay(stored));
 if (process.argv.slice(2).every((arg) => arg === '--tls')) publishDay(stored, tls);

@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { program } from '../../../tests/harness/places.ts';
 import { run, start } from '../../../tests/harness/process.ts';
 import { eventually } from '../../../tests/harness/wait.ts';
+import { machineTime } from '../../generator/proc.ts';
 import { pause } from '../../generator/run.ts';
 import { clientContext } from '../../generator/tls.ts';
 import { useTls } from '../../generator/wire.ts';
@@ -27,6 +28,8 @@ interface Outcome {
   readonly ms: number;
   readonly lostSessions: number;
   readonly elections: number;
+  /** The cores that the hypervisor withheld during the window. */
+  readonly stealCores: number;
 }
 
 export type Result = Latency & Outcome;
@@ -67,18 +70,20 @@ async function startClients(job: Job): Promise<(windows: Window[]) => Promise<Re
 async function play(name: string, day: Day, servers: Servers): Promise<Outcome & Window> {
   const leader = await servers.ensemble.leader();
   const epoch = await epochOf(servers);
-  const outcome = { from: 0, to: 0, ms: 0, lostSessions: 0 };
+  const outcome = { from: 0, to: 0, ms: 0, lostSessions: 0, stealCores: 0 };
   const windowMs = day.seconds * 1000;
   const measure = async (work: () => Promise<unknown>, repeatMs = 0): Promise<void> => {
     await run('sync', []);
     await pause(windowMs / 2);
     outcome.from = sharedNow();
+    const { steal } = machineTime();
     let times = 0;
     do await work().then(() => times++);
     while (sharedNow() < outcome.from + repeatMs);
     outcome.ms = rounded((sharedNow() - outcome.from) / times);
     await pause(Math.max(0, outcome.from + windowMs - sharedNow()));
     outcome.to = sharedNow();
+    outcome.stealCores = rounded((1000 * (machineTime().steal - steal)) / (outcome.to - outcome.from));
     // The cleanup must not delay the last requests of the window.
     await pause(windowMs / 16);
   };
@@ -117,10 +122,11 @@ export async function playRound(names: readonly string[], day: Day, servers: Ser
   const { latencies, droppedAt } = await stop(played);
   await untilIdle(servers);
   const causes = droppedAt.map((time) => played.findLastIndex(({ from }, at) => at === 0 || from <= time));
-  return played.map(({ ms, lostSessions, elections }, at) => ({
+  return played.map(({ ms, lostSessions, elections, stealCores }, at) => ({
     ms,
     lostSessions: lostSessions + causes.filter((cause) => cause === at).length,
     elections,
+    stealCores,
     ...latencies[at],
   }));
 }
