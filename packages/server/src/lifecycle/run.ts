@@ -1,12 +1,12 @@
 // `corral server`: loads the configuration, starts the server and handles signals.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
 import { formatHostPort } from '@corral/protocol';
 import { usesInternals } from '../net/internals.ts';
 import { ConfigError, loadConfig } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { trimHeap } from '../host/trim-heap.ts';
+import { collectEarly, tuneYoungGeneration } from '../host/young-garbage.ts';
 import { Logger } from '../logging/logger.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import { notifyReady } from './systemd-notify.ts';
@@ -54,10 +54,9 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: A
   const logger = makeLogger(loaded);
   await logger.open();
   const started = await start(loaded, logger, env);
-  // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
-  // in the old generation. That costs a tenth of the throughput and lengthens the pauses.
-  if (usesInternals()) setFlagsFromString('--no-allocation-site-pretenuring');
   if (typeof started === 'number') return started;
+  const { ended, facts } = started.server;
+  if (usesInternals()) void ended.then(collectEarly(tuneYoungGeneration(), () => facts.lastZxid()));
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
   return serve(started, loaded, logger, stop);
