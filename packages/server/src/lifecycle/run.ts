@@ -6,7 +6,7 @@ import { usesInternals } from '../net/internals.ts';
 import { ConfigError, loadConfig } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { trimHeap } from '../host/trim-heap.ts';
-import { collectEarly, tuneYoungGeneration } from '../host/young-garbage.ts';
+import { shortenPauses } from '../host/gc-pauses.ts';
 import { Logger } from '../logging/logger.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import { notifyReady } from './systemd-notify.ts';
@@ -56,7 +56,7 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: A
   const started = await start(loaded, logger, env);
   if (typeof started === 'number') return started;
   const { ended, facts } = started.server;
-  if (usesInternals()) void ended.then(collectEarly(tuneYoungGeneration(), () => facts.lastZxid()));
+  if (usesInternals()) void ended.then(shortenPauses(() => facts.lastZxid()));
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
   return serve(started, loaded, logger, stop);

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { collectEarly } from './young-garbage.ts';
+import { collectEarly } from './gc-pauses.ts';
 
 afterEach(() => void vi.useRealTimers());
 
