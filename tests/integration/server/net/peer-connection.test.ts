@@ -21,10 +21,12 @@ const nextTurn = (): Promise<unknown> => new Promise(setImmediate);
 test('the first write of a step is sent immediately, and the rest together after the step', async () => {
   const { link, readAll } = await pair();
   for (const first of [1, 4]) {
-    const backlogs = [first, first + 1, first + 2].map((byte) => (link.send(Uint8Array.of(byte)), link.backlog));
+    const backlogs = [first, first + 1, first + 2].map(
+      (byte) => (link.send(Uint8Array.of(byte)), link.socket.writableLength),
+    );
     expect(backlogs).toEqual([0, 1, 2]);
     await nextTurn();
-    expect(link.backlog).toBe(0);
+    expect(link.socket.writableLength).toBe(0);
   }
   link.close();
   expect([...(await readAll())]).toEqual([1, 2, 3, 4, 5, 6]);
