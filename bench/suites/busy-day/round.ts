@@ -51,7 +51,8 @@ const epochOf = ({ ensemble }: Servers): Promise<number> =>
 
 /** Returns a function that stops the clients. */
 async function startClients(job: Job): Promise<(windows: Window[]) => Promise<Report>> {
-  const args = [program('bench/suites/busy-day/load.ts'), JSON.stringify(job)];
+  // V8 would compact the clients' heap 8 s after they connect, and that pause would count against the server.
+  const args = ['--no-memory-reducer', program('bench/suites/busy-day/load.ts'), JSON.stringify(job)];
   const child = start(process.execPath, args);
   child.stderr.pipe(process.stderr);
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
