@@ -95,6 +95,7 @@ describe('command line', () => {
   test('leaves the page alone when a server of the comparison is left out', () => {
     expect(planOf(['--servers', 'corral'])?.out).toBeUndefined();
     expect(planOf(['--etcd', '--servers', 'corral,apache'])?.out).toBeUndefined();
+    expect(planOf(['--etcd', '--servers', 'corral,etcd'])?.out).toMatch(/docs[\\/]benchmarks\.md$/);
     expect(planOf(['--servers', 'corral,apache'])?.out).toMatch(/docs[\\/]benchmarks\.md$/);
   });
 

@@ -42,7 +42,7 @@ export const usage = `npm run bench -- [compare] [options]
   --servers LIST  of corral, apache, canned (all three); canned has ready-made replies and shows the generator's ceiling;
                   with --etcd of corral, apache, etcd
   --out FILE      page whose figures are replaced (docs/benchmarks.md; none with --only, --rate, --quick or --set, or
-                  when a server is left out)
+                  when one of the page's two servers is left out)
   --json FILE     every single run, as JSON
   --save-baseline store this machine's ratios to Apache in .interop/; later runs must reach them instead of the published ones
   --help          this text
@@ -158,8 +158,8 @@ function timingOf({ quick, before, seconds, warmup }: Values): Timing {
 function pageOf(values: Values, kinds: readonly ServerKind[]): string | undefined {
   if (values.out !== undefined) return resolve(values.out);
   const isSpecial = (['quick', 'only', 'rate', 'set'] as const).some((option) => values[option] !== undefined);
-  const hasAll = allKindsOf(values).every((kind) => kind === 'canned' || kinds.includes(kind));
-  return hasAll && !isSpecial ? benchmarkPage : undefined;
+  const hasBoth = kinds.includes('corral') && kinds.includes(values.etcd ? 'etcd' : 'apache');
+  return hasBoth && !isSpecial ? benchmarkPage : undefined;
 }
 
 function checkoutOf(directory: string): string {
