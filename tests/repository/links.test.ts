@@ -49,9 +49,9 @@ describe('facts that one page repeats from another', () => {
 
   it.each(['README.md', 'README.zh-CN.md'])('%s: figures of benchmarks are those of its page', async (page) => {
     const [text, benchmarks] = [await read(page), await read('docs/benchmarks.md')];
-    const figures = [...text.matchAll(/\d{1,3}(?:,\d{3})+(?= *\|)/g)].map(([figure]) => figure);
+    const figures = [...text.matchAll(/(?<=\| +)\d[\d,.]*(?= *\|)/g)].map(([figure]) => figure);
     expect(figures.length).toBeGreaterThan(3);
-    expect(figures.filter((figure) => !benchmarks.includes(figure))).toEqual([]);
+    expect(figures.filter((figure) => !benchmarks.includes(` ${figure} `))).toEqual([]);
   });
 
   it('the list of decisions has each under its title', async () => {
