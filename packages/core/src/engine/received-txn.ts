@@ -4,7 +4,7 @@ import { EnsembleConfigError, ProtocolError, formatZxid } from '@corral/protocol
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import type { Entry } from '../contract/effects.ts';
 import { configIn, reconfigType } from '../log/reconfig-txn.ts';
-import { peekType, readTxnPayload, txnHeaderBytes } from '../log/txn-codec.ts';
+import { peekType, readTxnPayload, txnHeaderBytes, validateTxnPayload } from '../log/txn-codec.ts';
 import { UnreadableTxn } from '../zab/learning/learner-safety.ts';
 
 /**
@@ -13,10 +13,10 @@ import { UnreadableTxn } from '../zab/learning/learner-safety.ts';
  */
 export function checkTxn(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined {
   try {
-    const { header, txn } = readTxnPayload(payload, 0, payload.length, 'inPlace');
-    if (header.zxid !== zxid)
-      throw new ProtocolError(`header zxid ${formatZxid(header.zxid)} differs from the zxid of the proposal`);
-    return configIn(txn);
+    const stated = validateTxnPayload(payload);
+    if (stated !== zxid)
+      throw new ProtocolError(`header zxid ${formatZxid(stated)} differs from the zxid of the proposal`);
+    return configOf({ zxid, payload });
   } catch (error) {
     if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;
     const type = payload.length < txnHeaderBytes ? 'none' : peekType(payload, 0);

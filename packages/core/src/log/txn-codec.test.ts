@@ -3,7 +3,7 @@ import { JuteWriter, ProtocolError } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { anyDigest, anyHeader, anyTxn } from './testing/arbitrary.ts';
-import { readTxnPayload, writeTxnPayload } from './txn-codec.ts';
+import { readTxnPayload, validateTxnPayload, writeTxnPayload } from './txn-codec.ts';
 import { fitsInto } from './txn-size.ts';
 import type { Txn, TxnDigest, TxnHeader } from './txn.ts';
 
@@ -172,6 +172,25 @@ test('a missing list of permissions is an open one, as it is for Apache', () => 
   const bytes = encode(header, create);
   bytes.set([255, 255, 255, 255], bytes.length - 8);
   expect(decode(bytes).txn).toMatchObject({ acl: [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }] });
+});
+
+test('validation accepts and rejects the same bytes as decoding', () => {
+  const outcome = (read) => {
+    try {
+      return read();
+    } catch (error) {
+      return error;
+    }
+  };
+  const damage = fc.array(fc.tuple(fc.nat(), fc.constantFrom(0, 1, 47, 255), fc.constantFrom(1, 4)), { maxLength: 2 });
+  fc.assert(
+    fc.property(anyHeader, anyTxn, anyDigest, damage, fc.nat(20), (head, txn, digest, changes, cut) => {
+      const bytes = encode(head, txn, digest).subarray(0, -cut || undefined);
+      for (const [at, value, count] of changes) bytes.fill(value, at % bytes.length, (at % bytes.length) + count);
+      expect(outcome(() => validateTxnPayload(bytes))).toEqual(outcome(() => decode(bytes).header.zxid));
+    }),
+    { numRuns: 2000 },
+  );
 });
 
 test('the size estimate of a transaction is a tight upper bound', () => {

@@ -152,6 +152,23 @@ class InPlaceReader extends JuteReader {
   }
 }
 
+/** Checks the length of strings, buffers and bigints, and returns placeholders, which need no allocation. */
+class SkippingReader extends JuteReader {
+  override text(): string | null {
+    return this.skipField() < 0 ? null : '';
+  }
+
+  override buffer(): null {
+    this.skipField();
+    return null;
+  }
+
+  override long(): bigint {
+    this.longNumber();
+    return 0n;
+  }
+}
+
 /**
  * Decodes bytes[start, end). With `inPlace`, node data is a view of `bytes`, which must then never change.
  *
@@ -164,7 +181,14 @@ export function readTxnPayload(
   data: 'copied' | 'inPlace' = 'copied',
 ): TxnRecord {
   const Reader = data === 'inPlace' ? InPlaceReader : JuteReader;
-  const r = new Reader(bytes, start, end, fieldBytesMax);
+  return readRecord(new Reader(bytes, start, end, fieldBytesMax));
+}
+
+/** Throws exactly when `readTxnPayload` does, at a lower cost. Returns the zxid. */
+export const validateTxnPayload = (bytes: Uint8Array): Zxid =>
+  readRecord(new SkippingReader(bytes, 0, bytes.length, fieldBytesMax)).header.zxid;
+
+function readRecord(r: JuteReader): TxnRecord {
   const clientId = r.long() as SessionId;
   const cxid = r.int();
   const zxid = r.longNumber();
@@ -269,7 +293,7 @@ interface RawPart {
 }
 
 function readMulti(r: JuteReader): MultiTxn {
-  const Reader = r instanceof InPlaceReader ? InPlaceReader : JuteReader;
+  const Reader = r.constructor as typeof JuteReader;
   const raw = r.vector((reader): RawPart => {
     const type = reader.int();
     const length = Math.max(0, reader.skipField());
