@@ -15,8 +15,12 @@ const library = (): typeof Forge.asn1 => require('node-forge/lib/asn1') as typeo
 const childrenOf = (node: Node): Node[] => node.value as Node[];
 const tagOf = (node: Node): number => node.tagClass | node.type;
 
+/** node-forge tries to parse keys and signatures as ASN.1 by default, which costs an exception in each handshake. */
+const opaqueBitStrings = { decodeBitStrings: false } as unknown as boolean;
+
 /** The ASN.1 fields of the signed part of a certificate or CRL. */
-const fieldsOf = (der: Buffer): Node[] => childrenOf(childrenOf(library().fromDer(der.toString('latin1')))[0]);
+const fieldsOf = (der: Buffer): Node[] =>
+  childrenOf(childrenOf(library().fromDer(der.toString('latin1'), opaqueBitStrings))[0]);
 
 const tags = { utf8: 12, sequence: 16, printable: 19, teletex: 20, ia5: 22, utcTime: 23, time: 24, bmp: 30 };
 
