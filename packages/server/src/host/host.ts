@@ -175,7 +175,7 @@ export class EngineHost {
     if (this.#isReplacing && input.kind === 'tick') return;
     this.#isReadingPeer = input.kind === 'peerReceived';
     const at = moment();
-    if (this.#isReadingPeer && this.engine.zab?.isServing === true) timeShare.requestAt = at.now;
+    if (this.#isReadingPeer && this.engine.zab?.isServing === true) timeShare.requested(at.now);
     this.#feed(stamped(input, at));
     this.#isReadingPeer = false;
     const turn = this.#turn;
@@ -214,10 +214,10 @@ export class EngineHost {
   received({ id: connection }: ClientLink, bytes: Uint8Array, start: number, end: number, isBulk = false): number {
     // Input that was held back may outlast its connection.
     if (isBulk && (this.#isStopped || this.#isReplacing)) return 0;
-    const { work } = this.engine.pipeline.ctx;
+    const { work, connections } = this.engine.pipeline.ctx;
     const before = work.spent;
     const now = performance.now();
-    if (!isBulk) timeShare.requestAt = now;
+    if (!isBulk) timeShare.requested(now, connections.get(connection)?.openedAt);
     this.#feed({ kind: 'received', connection, bytes, start, end, now, wall: Date.now() });
     return work.spent - before;
   }

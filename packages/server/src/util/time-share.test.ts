@@ -4,13 +4,13 @@ import { TimeShare } from './time-share.ts';
 import type { Lane } from './time-share.ts';
 
 /** An event loop in virtual time. Each turn serves requests for `requestsMs`; with 0, none arrive. */
-function loopWith(requestsMs: number) {
+function loopWith(requestsMs: number, connectionAgeMs = Infinity) {
   const loop = { now: 0, bulkMs: 0, sliceMs: 0, longestMs: 0 };
   const pass = async (ms: number) => {
     await setImmediate();
     loop.now += ms;
     loop.sliceMs = 0;
-    if (requestsMs > 0) share.requestAt = loop.now;
+    if (requestsMs > 0) share.requested(loop.now, loop.now - connectionAgeMs);
   };
   const share = new TimeShare({ now: () => loop.now, turn: () => pass(requestsMs), sleep: pass });
   const work = async (lane: Lane, pieces: number, ms: number) => {
@@ -40,6 +40,12 @@ test.each([
   await Promise.all([work('files', 100, pieceMs), work('requests', 100, pieceMs)]);
   expect(loop.bulkMs / loop.now).toBeCloseTo(0.2, 1);
   expect(loop.longestMs).toBeLessThanOrEqual(pieceMs + Math.max(0.5, requestsMs / 3));
+});
+
+test('a burst of connections does not delay its own handshakes', async () => {
+  const { loop, work } = loopWith(0.1, 50);
+  await work('handshakes', 100, 2);
+  expect(loop.bulkMs / loop.now).toBeGreaterThan(0.9);
 });
 
 test('a long burst of handshakes speeds up, and does not hold up other lanes', async () => {

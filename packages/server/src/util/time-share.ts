@@ -26,6 +26,8 @@ const sliceMs = { min: 0.5, max: 5 };
 const debtMsMax = 15;
 /** After this time without a request, bulk work runs at full speed. */
 const quietMs = 3;
+/** Requests on a newer connection cause no pause, or a burst of connections would delay its own handshakes. */
+const newConnectionMs = 1000;
 
 interface Waiter {
   readonly since: number;
@@ -36,8 +38,7 @@ interface Waiter {
 const microtasks = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve));
 
 export class TimeShare {
-  /** When an ordinary request or a peer's packet last arrived. */
-  requestAt = -Infinity;
+  #requestAt = -Infinity;
   readonly #clock: LoopClock;
   /** The lanes that have waiters, in the order of their turns. */
   readonly #lanes = new Map<Lane, Waiter[]>();
@@ -50,6 +51,11 @@ export class TimeShare {
 
   constructor(clock: LoopClock) {
     this.#clock = clock;
+  }
+
+  /** Notes an ordinary request, or a packet from a peer. */
+  requested(now: number, connectedAt = -Infinity): void {
+    if (now - connectedAt >= newConnectionMs) this.#requestAt = now;
   }
 
   /** Resolves when the caller may do a piece of work. Everything up to its next I/O or `slice` is charged. */
@@ -103,7 +109,7 @@ export class TimeShare {
     const behindMs = now - this.#behind.to > behind.gapMs ? 0 : now - this.#behind.from;
     const earned = elapsed * (Math.max(ratio, Math.min(1, behindMs / behind.fullMs)) + (now - oldest) / urgentMs);
     const limit = Math.max(sliceMs.min, Math.min(earned, elapsed, sliceMs.max));
-    this.#creditMs = now - this.requestAt > quietMs ? limit : Math.min(limit, this.#creditMs + earned);
+    this.#creditMs = now - this.#requestAt > quietMs ? limit : Math.min(limit, this.#creditMs + earned);
   }
 
   #next(): Waiter {
