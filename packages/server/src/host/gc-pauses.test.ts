@@ -4,10 +4,11 @@ import { collectEarly } from './gc-pauses.ts';
 afterEach(() => void vi.useRealTimers());
 
 test.each([
-  ['an idle server', 10, 0, { collections: 0, wakeups: 10 }],
-  ['a moderate load', 8000, 0.5, { collections: 45, wakeups: 91 }],
-  ['a peak of writes', 200_000, 50, { collections: 0, wakeups: 91 }],
-])('ten seconds of %s', (_, bytesPerMs, writesPerMs, expected) => {
+  ['an idle server', 10, 0, 0, { collections: 0, wakeups: 10 }],
+  ['a moderate load', 8000, 0.5, 0.4, { collections: 45, wakeups: 91 }],
+  ['a saturated event loop', 8000, 0.5, 0.98, { collections: 0, wakeups: 91 }],
+  ['a peak of writes', 200_000, 50, 0.6, { collections: 0, wakeups: 91 }],
+])('ten seconds of %s', (_, bytesPerMs, writesPerMs, utilization, expected) => {
   vi.useFakeTimers({ now: 0 });
   const collectedAt = [0];
   const checkedAt = new Set();
@@ -19,7 +20,7 @@ test.each([
       },
       collect: () => void collectedAt.push(Date.now()),
     },
-    () => writesPerMs * Date.now(),
+    { lastZxid: () => writesPerMs * Date.now(), utilization: () => utilization },
   );
   vi.advanceTimersByTime(10_000);
   stop();

@@ -1,5 +1,6 @@
 // Tunes V8's garbage collector for short and rare pauses (docs/decisions/0041).
 
+import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
@@ -9,22 +10,30 @@ const idleBytes = 64 << 10;
 const collectBytes = 1.5 * 2 ** 20;
 /** With more writes between two checks, most survivors are writes in flight, so collecting early only costs throughput. */
 const peakWrites = 300;
+/** Above this event loop utilization, requests queue anyway, and collecting early only costs throughput too. */
+const peakUtilization = 0.9;
 
 interface YoungGeneration {
   usedBytes(): number;
   collect(): void;
 }
 
+interface Load {
+  readonly lastZxid: () => number;
+  /** The event loop utilization since the previous call, from 0 to 1. */
+  readonly utilization: () => number;
+}
+
 /**
  * V8 collects the young generation when it is full, which takes seconds under a moderate load, and then copies all that
  * has survived since. Its size can be limited only before Node starts. Returns a function that stops the collections.
  */
-export function collectEarly(young: YoungGeneration, lastZxid: () => number): () => void {
+export function collectEarly(young: YoungGeneration, { lastZxid, utilization }: Load): () => void {
   let [before, survivors, zxid] = [young.usedBytes(), 0, lastZxid()];
   const check = (): void => {
     const used = young.usedBytes();
     const isIdle = Math.abs(used - before) < idleBytes;
-    const isPeak = lastZxid() - zxid > peakWrites;
+    const isPeak = utilization() > peakUtilization || lastZxid() - zxid > peakWrites;
     [before, survivors, zxid] = [used, Math.min(survivors, used), lastZxid()];
     if (!isIdle && !isPeak && used - survivors >= collectBytes) {
       young.collect();
@@ -48,6 +57,14 @@ const youngGeneration: YoungGeneration = {
   },
 };
 
+let loopTimes = performance.eventLoopUtilization();
+
+function utilization(): number {
+  const before = loopTimes;
+  loopTimes = performance.eventLoopUtilization();
+  return performance.eventLoopUtilization(loopTimes, before).utilization;
+}
+
 /** After a lull, V8 leaves a small heap a few MB of room, so new clients cause one full collection after another. */
 function setHeapGrowth(): void {
   const heap = getHeapStatistics();
@@ -63,7 +80,7 @@ export function shortenPauses(lastZxid: () => number): () => void {
   setFlagsFromString('--no-allocation-site-pretenuring');
   setFlagsFromString('--expose-gc');
   const growth = setInterval(setHeapGrowth, checkMs.idle).unref();
-  const stopCollecting = collectEarly(youngGeneration, lastZxid);
+  const stopCollecting = collectEarly(youngGeneration, { lastZxid, utilization });
   return () => {
     clearInterval(growth);
     stopCollecting();
