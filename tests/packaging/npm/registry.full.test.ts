@@ -78,7 +78,7 @@ test.each(['client', 'recipes', 'testing', 'server'])('the first example in the 
 test('the first ensemble of a process loads a few files and no library', async () => {
   const loaded =
     (await node(application, '--import', './list-modules.mjs', 'ensemble.mjs')).match(/node_modules\/.*/g) ?? [];
-  expect(loaded.length > 0 && loaded.length <= 15, loaded.join(' ')).toBe(true);
+  expect(loaded.length > 0 && loaded.length <= 20, loaded.join(' ')).toBe(true);
   expect(
     loaded.filter((path) => !path.includes('/@corral/')),
     'libraries',

@@ -21,7 +21,8 @@ const [tarball, project] = [packed(), emptyProject()];
 
 test('the command serves the console and Kerberos, and the libraries take a lock', async () => {
   await npm(project, 'install', ...packages.map(tarball));
-  const dev = await startDev(project, join(project, 'node_modules/.bin/corral'));
+  // Among commands with different files, npx takes the one named like the package: hence the alias `cli`.
+  const dev = await startDev(project, 'npx', '--offline', '--no-install', '@corral/cli');
   onTestFinished(dev.close);
   await expectConsole(dev);
   await expectRemoteConsole(join(project, 'node_modules/.bin/corral'), dev);
