@@ -29,7 +29,8 @@ const defaultPort = 8181;
 export async function serve(invocation: Invocation<ConsoleFlags>): Promise<void> {
   const { globals, context } = invocation;
   // By default, the garbage of a scan grows the heap to four times the size of the child lists that it holds.
-  if (usesInternals()) setFlagsFromString('--heap-growing-percent=30');
+  // Node 24 also grows the young generation to 128 MB.
+  if (usesInternals()) setFlagsFromString('--heap-growing-percent=30 --semi-space-growth-factor=1');
   const first = await firstCluster(invocation);
   const clusters = [first, ...(await savedClusters(invocation)).filter(({ name }) => name !== first.name)];
   try {
