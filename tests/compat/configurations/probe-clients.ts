@@ -1,7 +1,7 @@
 // Probe clients with and without credentials, and the access that a server grants each.
 
 import { readFileSync } from 'node:fs';
-import { connect } from 'node:tls';
+import { DEFAULT_CIPHERS, connect } from 'node:tls';
 import type { ConnectionOptions } from 'node:tls';
 import { digestInitiator, saslServices } from '@corral/protocol';
 import { bytes } from '../../harness/wire/jute.ts';
@@ -50,12 +50,21 @@ export function probeClientsFor(text: string, dir: string): Record<string, Probe
   return all;
 }
 
+/** The same lenient offer on every version of OpenSSL, so that only the server's settings decide. */
+const anyServer: ConnectionOptions = {
+  rejectUnauthorized: false,
+  ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0`,
+  sigalgs: [
+    ...['ECDSA', 'RSA-PSS', 'RSA'].flatMap((key) => [256, 384, 512].map((bits) => `${key}+SHA${bits}`)),
+    'ed25519:ECDSA+SHA1:RSA+SHA1',
+  ].join(':'),
+};
 const ephemeralSequential = 3;
 const denyingAcl = [{ perms: 31, scheme: 'ip', id: '192.0.2.1' }];
 
 /** `refused`, or the identities, the session timeout, whether ACLs bind it, and the certificate of the server. */
 export async function visit(port: number, { tls, logIn }: Omit<ProbeClient, 'port'>): Promise<string> {
-  const socket = tls && connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...tls });
+  const socket = tls && connect({ host: '127.0.0.1', port, ...anyServer, ...tls });
   let wire: Wire | undefined;
   try {
     wire = await Wire.open(port, { socket, openMs: 60_000 });

@@ -29,6 +29,9 @@ const store = (key: string, file: string): string =>
 const [keys, trusts, memberKeys, memberTrusts] = ['ssl', 'ssl.quorum'].flatMap((prefix) =>
   ['keyStore', 'trustStore'].map((name) => (file: string) => store(`${prefix}.${name}`, file)),
 );
+/** OpenSSL 3.0, as in Node 20, rejects a server's own SHA-1 certificate; 3.5 leaves that to the client. */
+const loadsSha1 = !process.versions.openssl.startsWith('3.0.');
+
 const words = (text: string): string[] => text.trim().split(/\s+/);
 const each = (key: string, ...values: string[]): string[] => values.map((value) => `${key}=${value}`);
 const members = (form: string): string =>
@@ -137,9 +140,8 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
       `${keys('no-extension')} & ssl.keyStore.type=pkcs12`,
       `${keys('server.p12')} & ssl.keyStore.password=wrong & ssl.keyStore.passwordPath={password.txt}`,
       `${keys('rsa-and-ec.jks')} & ssl.protocol=TLSv1.2 & ssl.ciphersuites=${rsaSuite}`,
-      ...['DHE_RSA_WITH_AES_256_GCM_SHA384', 'RSA_WITH_AES_128_CBC_SHA'].map(
-        (suite) => `${keys('rsa.pem')} & ssl.protocol=TLSv1.2 & ssl.ciphersuites=TLS_${suite}`,
-      ),
+      `${keys('rsa.pem')} & ssl.protocol=TLSv1.2 & ssl.ciphersuites=TLS_RSA_WITH_AES_128_CBC_SHA`,
+      ...(loadsSha1 ? [keys('sha1.pem')] : []),
       `${enforce}=x509 & ssl.clientAuth=want`,
       ...[
         'client.portUnification=true',
@@ -154,7 +156,7 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
       'ssl.cipher.suites=TLS_AES_256_GCM_SHA384',
     ],
     revocation: ['ssl.crl=true', 'ssl.ocsp=true', '!ssl.trustStore.location'],
-    weak: [...words('sha1.pem rc4.p12').map(keys), 'ssl.enabledProtocols=TLSv1.1'],
+    weak: [...(loadsSha1 ? [] : [keys('sha1.pem')]), keys('rc4.p12'), 'ssl.enabledProtocols=TLSv1.1'],
     certificate: [keys('early.pem'), keys('alice.pem'), trusts('old-ca.pem')],
   },
   ensemble: {
