@@ -111,7 +111,7 @@ test('search and the language switch work by keyboard, in both languages', async
   await find('double barrier', /guide\/develop\/barriers\.html#a-double-barrier$/, 'site-search');
   await page.getByRole('link', { name: '中文', exact: true }).press('Enter');
   await page.waitForURL(/guide\/develop\/barriers\.zh-CN\.html$/);
-  await find('分布式队列', /guide\/develop\/queue\.zh-CN\.html#/, 'site-search-chinese');
+  await find('分布式队列', /guide\/develop\/queue\.zh-CN\.html(#|$)/, 'site-search-chinese');
 });
 
 test('a page starts its lesson in place, and leads to the same lesson on its own page', async () => {

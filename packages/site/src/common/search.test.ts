@@ -25,6 +25,12 @@ it.each([
   ['', ''],
 ])('%j finds the sections %j', (query, found) => expect(find(query)).toBe(found));
 
+it('ranks a heading with the whole phrase above better matches of its words', () => {
+  const page = { url: 'page', page: 'Barriers', heading: 'Barriers', text: 'double barrier', weight: 10 };
+  const section = { ...page, url: 'section', heading: 'A double barrier', weight: 1 };
+  expect(searchIn([page, section])('double barriers')).toEqual([section, page]);
+});
+
 it('looks only at the beginning of a very long query', () => {
   expect(find(`children${' '.repeat(100)}${'absent '.repeat(100_000)}`)).toBe('1');
 });

@@ -55,7 +55,9 @@ export function searchIn(sections: readonly Section[]): (query: string) => Secti
     const found = exact.length === 0 && runsOf(query).some(isChinese) ? find(query, 'OR') : exact;
     const key = topicKey(query.slice(0, queryLengthMax));
     const named = sections.filter(({ topics }) => topics?.some((name) => topicKey(name) === key));
-    return [...new Set([...named, ...found])];
+    const isPhrase = runsOf(query).length > 1;
+    const headed = found.filter(({ heading }) => isPhrase && runsOf(heading).join('').toLowerCase().includes(key));
+    return [...new Set([...named, ...headed, ...found])];
   };
 }
 
