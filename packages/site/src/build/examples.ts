@@ -13,6 +13,7 @@ export function obstacleOf(code: string, language: Language): string | undefined
     ...(/\brequire\(/.test(code) ? ['require'] : []),
   ];
   if (missing.length > 0) return say(language, 'needsNode', { what: missing.join(', ') });
-  if (/\b(tls|tcp|storage|users):|\bfetch\(|\bEventSource\b/.test(code)) return say(language, 'needsSockets');
+  if (/\b(tls|tcp|storage|users):|\bfetch\(|\bEventSource\b|'https?:\/\//.test(code))
+    return say(language, 'needsSockets');
   return imports.length === 0 ? say(language, 'isExcerpt') : undefined;
 }

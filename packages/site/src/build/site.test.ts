@@ -116,6 +116,7 @@ it.each([
   ["import { readFile } from 'node:fs';", 'it needs node:fs'],
   ["import { connect } from '@corral/client';\nprocess.exit();", 'it needs process'],
   ["import { connect } from '@corral/client';\nconnect('a', { tls: {} });", 'TLS'],
+  ["import { changes } from '@corral/client';\nchanges(['http://localhost:8080'], '/');", 'sockets'],
   ['await held.release();', 'excerpt'],
 ])('an example runs in a page, or says why not: %j', (code, reason) => {
   expect(obstacleOf(code, 'en')).toEqual(reason && expect.stringContaining(reason));
