@@ -8,7 +8,6 @@ import type { RoleParts } from '../role-parts.ts';
 import { Census } from './census.ts';
 import { Election } from './election.ts';
 import { Guards } from './guards.ts';
-import type { Progress } from './guards.ts';
 import { runoffOf } from './member-runoff.ts';
 import type { RunoffParts } from './member-runoff.ts';
 import { ElectionMesh } from './mesh.ts';
@@ -26,7 +25,6 @@ export interface ElectorOptions extends RunoffParts, Pick<RoleParts, 'app'> {
   /** Called for each notification. The owner passes it on to `election.receive`. */
   readonly received: (from: number, notification: Notification) => void;
   readonly decided: (vote: Vote) => void;
-  readonly progress: () => Progress;
   /** Offers a newer configuration from a notification. Returns whether it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
 }

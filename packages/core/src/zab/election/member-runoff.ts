@@ -5,13 +5,16 @@ import { connectTimeoutMs } from '../learning/leader-dial.ts';
 import type { RoleParts, Roles } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 import type { Election } from './election.ts';
+import type { Progress } from './guards.ts';
 import type { ElectionMesh } from './mesh.ts';
+import { withoutVote } from './obstacles.ts';
 import { Runoff } from './runoff.ts';
 
 export interface RunoffParts extends Pick<RoleParts, 'local' | 'disk' | 'node'> {
   readonly roles: Roles;
   readonly role: () => Role | undefined;
   readonly backoff: JoinBackoff;
+  readonly progress: () => Progress;
 }
 
 /** Undefined if the member's roles do not report their stage. */
@@ -42,7 +45,7 @@ export function runoffOf(parts: RunoffParts, election: Election, mesh: () => Ele
     stepDown: (reason) => {
       // The missing followers may have been rejected for a higher epoch.
       local.claims.adopt(local.epochs.accepted);
-      node.leave(reason);
+      node.leave(reason + withoutVote(parts.progress().uncounted));
     },
   });
 }

@@ -14,6 +14,10 @@ export interface Obstacle {
 export const serverList = (sids: readonly number[]): string =>
   `server${sids.length === 1 ? '' : 's'} ${[...sids].sort((a, b) => a - b).join(', ')}`;
 
+/** Ends the log line of a leader that steps down for lack of a quorum. */
+export const withoutVote = (sids: readonly number[]): string =>
+  sids.length === 0 ? '' : `; connected without a vote: ${serverList(sids)}`;
+
 const acceptLoss =
   'Start every member. If they form no quorum, `corral cluster recover` continues from the most recent data that is ' +
   'left; committed transactions may be lost';

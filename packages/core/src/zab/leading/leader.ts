@@ -6,7 +6,7 @@ import { ProtocolError, counterOf, packetNames, packetTypes, zxidNone } from '@c
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { PeerLink } from '../../contract/effects.ts';
 import { invariant } from '../../base/invariant.ts';
-import { serverList } from '../election/obstacles.ts';
+import { withoutVote } from '../election/obstacles.ts';
 import { Admission } from './admission.ts';
 import type { Broadcast } from './broadcast.ts';
 import { HandOver } from './handover.ts';
@@ -265,8 +265,7 @@ export class Leader implements Role, Leading {
     const { now, options } = this.local;
     if (now >= this.#phaseDeadline + this.local.diskAllowanceMs) {
       this.local.claims.adopt(this.local.epochs.accepted);
-      const uncounted = uncountedBy(this);
-      const why = uncounted.length === 0 ? '' : `; connected without a vote: ${serverList(uncounted)}`;
+      const why = withoutVote(uncountedBy(this));
       return this.#parts.node.leave(`no quorum of followers within ${options.initLimitMs} ms (${this.phase})${why}`);
     }
     this.#dropLate();
