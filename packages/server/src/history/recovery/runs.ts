@@ -53,6 +53,7 @@ export interface Run {
 interface Siblings {
   listedAt: number;
   lastPath: string;
+  lastCzxid: number;
   /** Their share of `run.named`. */
   named: number;
   run: Run;
@@ -163,7 +164,7 @@ function compareWithSiblings(
   run: Run,
   { txn, path, before }: Revision,
 ): void {
-  const siblings = parents.get(parentPath(path)) ?? { listedAt: txn.zxid, lastPath: path, named: 0, run };
+  const siblings = parents.get(parentPath(path)) ?? { listedAt: txn.zxid, lastPath: path, lastCzxid: 0, named: 0, run };
   const children = parents.get(path);
   const namedBelow = children?.run === run ? children.named : 0;
   if (siblings.run !== run) [siblings.run, siblings.named] = [run, 0];
@@ -175,12 +176,15 @@ function compareWithSiblings(
   if (isNumbered(path)) {
     run.named -= namedBelow;
     // A priority queue is in the order of names, and other queues in that of numbers.
-    if (path < siblings.lastPath && path.slice(-10) < siblings.lastPath.slice(-10)) run.reversals += 1 + namedBelow;
+    const isLower = path < siblings.lastPath && path.slice(-10) < siblings.lastPath.slice(-10);
+    // A restore or a recreated parent gives newer nodes lower numbers, and a consumer returns to those.
+    if (isLower && before!.czxid <= siblings.lastCzxid) run.reversals += 1 + namedBelow;
   } else {
     run.named++;
     siblings.named += 1 + namedBelow;
   }
   siblings.lastPath = path;
+  siblings.lastCzxid = before!.czxid;
   parents.delete(path);
   trim(parents.set(parentPath(path), siblings), parentsMax);
 }
