@@ -3,9 +3,8 @@
 //
 //   npm run bench -- clients [--rounds 3] [--seconds 3] [--write docs/library-benchmarks.md] [--only corral,..]
 
-import { join } from 'node:path';
-import { once } from '../../../tests/harness/install.ts';
-import { program, store } from '../../../tests/harness/places.ts';
+import { npmInstall } from '../../../tests/harness/install.ts';
+import { program } from '../../../tests/harness/places.ts';
 import { run } from '../../../tests/harness/process.ts';
 import { Server } from '../../../tests/harness/server.ts';
 import { optionsOf } from '../common/options.ts';
@@ -17,12 +16,11 @@ const versions: Readonly<Record<string, string>> = { 'node-zookeeper-client': '1
 const all = ['corral', ...Object.keys(versions)];
 const options = optionsOf(import.meta.url, { rounds: 3, seconds: 3, only: all.join(), write: '' });
 const names = options.only.split(',');
-const homeOf = (name: string): string => join(store, `${name}-${versions[name]}`);
+const homes = new Map<string, string>();
 
 for (const name of names.filter((one) => one !== 'corral')) {
   if (!all.includes(name)) throw new Error(`--only ${name}: expected ${all.join(', ')}`);
-  const args = ['install', '--no-audit', '--no-fund', '--prefix', homeOf(name), `${name}@${versions[name]}`];
-  await once(`bench-${name}`, homeOf(name), [], () => run('npm', args));
+  homes.set(name, await npmInstall(name, [`${name}@${versions[name]}`]));
 }
 
 type Result = Record<'rate' | 'p50Ms' | 'p99Ms' | 'cpuUs', number>;
@@ -34,7 +32,7 @@ for (let round = 0; round < options.rounds; round++) {
   for (const operation of ['get', 'set', 'create']) {
     for (const inFlight of ['1', '64', '1000']) {
       for (const name of inTurn(round, names)) {
-        const args = [name, server.connectString, homeOf(name), operation, inFlight, `${options.seconds}`];
+        const args = [name, server.connectString, homes.get(name) ?? '', operation, inFlight, `${options.seconds}`];
         const output = await run(process.execPath, [program('bench/suites/clients/load.ts'), ...args]);
         const result = JSON.parse(/^\{.*/m.exec(output)![0]) as Result;
         const key = `${operation} ${inFlight} ${name}`;
