@@ -116,9 +116,9 @@ async function measure(search: Search, checkout: string): Promise<Cost> {
   }
 }
 
-/** Waits until the server has stopped reading, so its background indexing is done. */
+/** Waits until the server has stopped reading, so its background indexing is done. Indexing can pause for over 4 s. */
 async function indexed(server: Server): Promise<void> {
-  for (let bytes = -Infinity; costOf(server).bytes - bytes > 1e5; await sleep(3000)) ({ bytes } = costOf(server));
+  for (let bytes = -Infinity; costOf(server).bytes - bytes > 1e5; await sleep(10_000)) ({ bytes } = costOf(server));
 }
 
 if (!existsSync(filesDir)) await measure(fill, root);
