@@ -2,7 +2,9 @@
 
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import type { HeapSpaceInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { growthFlags } from './heap-growth.ts';
 
 const checkMs = { busy: 100, idle: 1000 };
 /** Allocation between two checks below which the server counts as idle. */
@@ -26,7 +28,7 @@ interface Load {
 
 /**
  * V8 collects the young generation when it is full, which takes seconds under a moderate load, and then copies all that
- * has survived since. Its size can be limited only before Node starts. Returns a function that stops the collections.
+ * has survived since. Returns a function that stops the collections.
  */
 export function collectEarly(young: YoungGeneration, { lastZxid, utilization }: Load): () => void {
   let [before, survivors, zxid] = [young.usedBytes(), 0, lastZxid()];
@@ -47,8 +49,11 @@ export function collectEarly(young: YoungGeneration, { lastZxid, utilization }: 
 
 let gc: NodeJS.GCFunction | undefined;
 
+const newSpace = (): HeapSpaceInfo | undefined =>
+  getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+
 const youngGeneration: YoungGeneration = {
-  usedBytes: () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_used_size ?? 0,
+  usedBytes: () => newSpace()?.space_used_size ?? 0,
   collect() {
     // On a busy machine, waiting for V8's other threads takes longer than a small collection.
     setFlagsFromString('--no-parallel-scavenge');
@@ -65,12 +70,10 @@ function utilization(): number {
   return performance.eventLoopUtilization(loopTimes, before).utilization;
 }
 
-/** After a lull, V8 leaves a small heap a few MB of room, so new clients cause one full collection after another. */
 function setHeapGrowth(): void {
-  const heap = getHeapStatistics();
-  const isSmall = heap.used_heap_size < heap.heap_size_limit / 32;
-  // 0 leaves it to V8.
-  setFlagsFromString(`--heap-growing-percent=${isSmall ? 200 : 0}`);
+  const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
+  const heap = { usedBytes, limitBytes, youngBytes: newSpace()?.space_size ?? 0 };
+  setFlagsFromString(growthFlags(heap, [...process.execArgv, process.env.NODE_OPTIONS].join(' ')));
 }
 
 /** Sets process-wide flags, so an embedded server must not call this. Returns a function that stops the timers. */
