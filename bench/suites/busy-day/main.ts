@@ -2,11 +2,11 @@
 // synchronize a follower, or serve reconnects and expensive clients. Exits with 1 if Corral misses a requirement.
 //
 //   --tls           TLS for clients and between members; runs only rest and reconnect by default
-//   --only LIST     of rest, snapshot, reconnect, ephemerals, children, backup, history, search, sync
+//   --only LIST     of rest, snapshot, reconnect, ephemerals, children, sync, and on Corral alone backup, history, search
 //   --servers LIST  of corral, apache
 //   --rounds N      measured rounds, after one to warm up (5)
 //   --seconds N     the shortest window (4)
-//   --rate N        requests a second; by default a third of what the last of the servers sustains
+//   --rate N        requests a second; by default a third of what the last one in --servers sustains
 //   --scale N       a factor for the numbers of nodes and sessions (1)
 //
 // Without options other than --tls, it replaces its results in bench/results and docs/benchmarks.md.
@@ -44,7 +44,10 @@ const options = readOptions(
   (given) => {
     checkList(given.only, Object.keys(events));
     checkList(given.servers, ['corral', 'apache']);
-    if (Number(given.rounds) < 1) throw new Error('--rounds must be at least 1');
+    const corralOnly = given.only?.split(',').find((name) => events[name].isCorralOnly);
+    if (corralOnly && !given.servers.includes('corral'))
+      throw new Error(`--only ${corralOnly} needs corral in --servers`);
+    if (!/^[1-9]\d*$/.test(given.rounds)) throw new Error('--rounds must be a whole number from 1');
     if (Number(given.seconds) * Number(given.scale) === 0) throw new Error('--seconds and --scale must be above 0');
   },
 );
@@ -77,7 +80,7 @@ async function play(round: number, chosen: readonly string[], day: Day, all: rea
     for (const [at, result] of (await playRound(own, day, servers)).entries()) {
       const { p50, p99, p999, max, ms, lostSessions, stealCores } = result;
       console.error(
-        `round ${round}, ${kind}, ${own[at]}: p50 ${p50}, p99 ${p99}, p99.9 ${p999}, max ${max}; ${ms} ms, ${lostSessions} lost, steal ${stealCores}`,
+        `round ${round}, ${kind}, ${own[at]}: p50 ${p50}, p99 ${p99}, p99.9 ${p999}, max ${max} ms; lasted ${ms} ms, ${lostSessions} sessions lost, steal ${stealCores} cores`,
       );
       if (round > 0) results.add(`${kind} ${own[at]}`, result);
     }
@@ -97,6 +100,7 @@ async function measure(all: readonly Servers[]): Promise<Day> {
 
 checkOpenFiles(2 * sizes.sessions);
 const warnings = (await machineWarnings()).map((warning) => `**warning:** ${warning}`);
+for (const warning of warnings) console.error(warning);
 const facts = [...(await machineFacts(kinds)), ...warnings];
 const subjects = kinds.map((kind) => ({ kind, size: 3, tls, checkout: undefined, settings }));
 const { perSecond } = await withAll(subjects, measure);
