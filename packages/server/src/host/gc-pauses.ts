@@ -70,19 +70,20 @@ function utilization(): number {
   return performance.eventLoopUtilization(loopTimes, before).utilization;
 }
 
-function setHeapGrowth(): void {
+function setHeapGrowth(nodeOptions: string): void {
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
   const heap = { usedBytes, limitBytes, youngBytes: newSpace()?.space_size ?? 0 };
-  setFlagsFromString(growthFlags(heap, [...process.execArgv, process.env.NODE_OPTIONS].join(' ')));
+  setFlagsFromString(growthFlags(heap, nodeOptions));
 }
 
 /** Sets process-wide flags, so an embedded server must not call this. Returns a function that stops the timers. */
-export function shortenPauses(lastZxid: () => number): () => void {
+export function shortenPauses(lastZxid: () => number, nodeOptions = ''): () => void {
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput and lengthens the pauses.
   setFlagsFromString('--no-allocation-site-pretenuring');
   setFlagsFromString('--expose-gc');
-  const growth = setInterval(setHeapGrowth, checkMs.idle).unref();
+  const options = [...process.execArgv, nodeOptions].join(' ');
+  const growth = setInterval(() => setHeapGrowth(options), checkMs.idle).unref();
   const stopCollecting = collectEarly(youngGeneration, { lastZxid, utilization });
   return () => {
     clearInterval(growth);

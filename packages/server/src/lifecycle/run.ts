@@ -56,7 +56,7 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: A
   const started = await start(loaded, logger, env);
   if (typeof started === 'number') return started;
   const { ended, facts } = started.server;
-  if (usesInternals()) void ended.then(shortenPauses(() => facts.lastZxid()));
+  if (usesInternals()) void ended.then(shortenPauses(() => facts.lastZxid(), env.NODE_OPTIONS));
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
   return serve(started, loaded, logger, stop);
