@@ -9,8 +9,13 @@ import { eventually } from '../../../harness/wait.ts';
 import { corralBesideServer } from '../corral.ts';
 import type { Corral } from '../corral.ts';
 
-const large = corralBesideServer({ 'jute.maxbuffer': 10 << 20 });
+// Client and server share this thread. With coverage, a large request can block it beyond the default timeouts.
+const timeoutMs = 300_000;
+const longSessions = { minSessionTimeout: timeoutMs, maxSessionTimeout: timeoutMs };
+
+const large = corralBesideServer({ ...longSessions, 'jute.maxbuffer': 10 << 20 });
 const usual = corralBesideServer({
+  ...longSessions,
   'admin.enableServer': true,
   'admin.serverAddress': '127.0.0.1',
   'admin.serverPort': 0,
@@ -18,7 +23,8 @@ const usual = corralBesideServer({
 const limited = corralBesideServer({ 'budget.perAddress': 100 });
 
 async function succeeds(corral: Corral, line: string, file = ''): Promise<string> {
-  const { code, out, err } = await corral(line.split(' '), { files: { file } });
+  const options = line.startsWith('cli ') ? [] : ['--timeout', `${timeoutMs}ms`];
+  const { code, out, err } = await corral([...options, ...line.split(' ')], { files: { file } });
   expect(code, `${line}: ${err}`).toBe(0);
   return out;
 }
