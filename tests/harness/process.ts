@@ -17,6 +17,8 @@ export interface RunOptions {
   /** Standard input of the command. */
   readonly input?: string;
   readonly timeoutMs?: number;
+  /** Kills the command, as the timeout does. */
+  readonly signal?: AbortSignal | undefined;
   /** Whether an exit code other than 0 is fine. */
   readonly allowFailure?: boolean;
 }
@@ -31,7 +33,9 @@ export async function run(command: string, args: readonly string[], options: Run
   child.stderr.on('data', collect);
   child.stdin.on('error', () => {});
   child.stdin.end(input ?? '');
-  const timer = setTimeout(() => killGroup(child, 'SIGKILL'), timeoutMs);
+  const kill = (): void => killGroup(child, 'SIGKILL');
+  const timer = setTimeout(kill, timeoutMs);
+  options.signal?.addEventListener('abort', kill);
   try {
     const [code, signal] = await ended(child);
     if (code !== 0 && !allowFailure) {

@@ -34,11 +34,15 @@ export interface Timing {
 
 let tags = 0;
 
-export async function load(servers: Servers, job: Omit<Job, 'ports' | 'serverPids' | 'tag'>): Promise<LoadResult> {
+export async function load(
+  servers: Servers,
+  job: Omit<Job, 'ports' | 'serverPids' | 'tag'>,
+  signal?: AbortSignal,
+): Promise<LoadResult> {
   const whole: Job = { ...job, ...(await servers.targets()), serverPids: servers.pids, tag: `t${++tags}` };
   const timeoutMs = (job.warmupSeconds + job.seconds + graceSeconds) * 1000;
   try {
-    const output = await run(process.execPath, [generator, JSON.stringify(whole)], { timeoutMs });
+    const output = await run(process.execPath, [generator, JSON.stringify(whole)], { timeoutMs, signal });
     return JSON.parse(/^\{.*/m.exec(output)![0]) as LoadResult;
   } catch (error) {
     const logs = servers.ensemble.members.map((member) => member.logTail()).join('\n');
@@ -50,8 +54,16 @@ async function runCase(servers: Servers, one: BenchCase, timing: Timing): Promis
   const { handshakesPerMinute: perMinute } = one;
   const { seconds, warmupSeconds } = timing;
   const job = { ...one.load, seconds, warmupSeconds, count: 0 };
-  const beside = perMinute === undefined ? [] : [load(servers, { ...job, workload: 'connectChurn', perMinute })];
-  const [result] = await Promise.all([load(servers, job), ...beside]);
+  if (perMinute === undefined) return load(servers, job);
+  // The measured load ends the handshakes: its setup can take longer than its window.
+  const measured = new AbortController();
+  const handshakes = { ...job, workload: 'connectChurn', perMinute, seconds: seconds + graceSeconds } as const;
+  const [result] = await Promise.all([
+    load(servers, job).finally(() => measured.abort()),
+    load(servers, handshakes, measured.signal).catch((error: unknown) => {
+      if (!measured.signal.aborted) throw error;
+    }),
+  ]);
   return result;
 }
 
