@@ -26,6 +26,7 @@ export interface RunOptions {
 /** Runs a command to its end and returns its output; a failure carries the tail of what it printed. */
 export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   const { cwd, env, input, timeoutMs = 1_800_000, allowFailure = false } = options;
+  options.signal?.throwIfAborted();
   const child = start(command, args, { cwd, env: { ...process.env, ...env } });
   let output = '';
   const collect = (chunk: Buffer) => (output += chunk.toString());
