@@ -46,6 +46,8 @@ async function answer({ id, name, args }: Request): Promise<Reply> {
   }
 }
 
+// A pool outlives the small young generation, so used pools would pile up until a full garbage collection.
+Buffer.poolSize = 0;
 // A normal exit would wait for pending calls to the KDC.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 // Terminals and systemd signal the whole process group, and the parent may need logins while it shuts down.
