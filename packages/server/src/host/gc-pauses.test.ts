@@ -8,7 +8,8 @@ test.each([
   ['a moderate load', 8000, 0.5, 0.4, { collections: 45, wakeups: 91 }],
   ['a saturated event loop', 8000, 0.5, 0.98, { collections: 0, wakeups: 91 }],
   ['a peak of writes', 200_000, 50, 0.6, { collections: 0, wakeups: 91 }],
-])('ten seconds of %s', (_, bytesPerMs, writesPerMs, utilization, expected) => {
+  ['a moderate load, with 6 s of incremental marking', 8000, 0.5, 0.4, { collections: 21, wakeups: 91 }, 6000],
+])('ten seconds of %s', (_, bytesPerMs, writesPerMs, utilization, expected, markingMs = 0) => {
   vi.useFakeTimers({ now: 0 });
   const collectedAt = [0];
   const checkedAt = new Set();
@@ -20,7 +21,11 @@ test.each([
       },
       collect: () => void collectedAt.push(Date.now()),
     },
-    { lastZxid: () => writesPerMs * Date.now(), utilization: () => utilization },
+    {
+      lastZxid: () => writesPerMs * Date.now(),
+      utilization: () => utilization,
+      isMarking: () => Date.now() < markingMs,
+    },
   );
   vi.advanceTimersByTime(10_000);
   stop();

@@ -4,6 +4,7 @@ import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { HeapSpaceInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { observeMarking } from './gc-marking.ts';
 import { growthFlags } from './heap-growth.ts';
 
 const checkMs = { busy: 100, idle: 1000 };
@@ -24,20 +25,22 @@ interface Load {
   readonly lastZxid: () => number;
   /** The event loop utilization since the previous call, from 0 to 1. */
   readonly utilization: () => number;
+  /** During incremental marking, Node 24 turns a young collection into a full one that blocks for the whole heap. */
+  readonly isMarking: () => boolean;
 }
 
 /**
  * V8 collects the young generation when it is full, which takes seconds under a moderate load, and then copies all that
  * has survived since. Returns a function that stops the collections.
  */
-export function collectEarly(young: YoungGeneration, { lastZxid, utilization }: Load): () => void {
+export function collectEarly(young: YoungGeneration, { lastZxid, utilization, isMarking }: Load): () => void {
   let [before, survivors, zxid] = [young.usedBytes(), 0, lastZxid()];
   const check = (): void => {
     const used = young.usedBytes();
     const isIdle = Math.abs(used - before) < idleBytes;
     const isPeak = utilization() > peakUtilization || lastZxid() - zxid > peakWrites;
     [before, survivors, zxid] = [used, Math.min(survivors, used), lastZxid()];
-    if (!isIdle && !isPeak && used - survivors >= collectBytes) {
+    if (!isIdle && !isPeak && used - survivors >= collectBytes && !isMarking()) {
       young.collect();
       before = survivors = young.usedBytes();
     }
@@ -84,9 +87,11 @@ export function shortenPauses(lastZxid: () => number, nodeOptions = ''): () => v
   setFlagsFromString('--expose-gc');
   const options = [...process.execArgv, nodeOptions].join(' ');
   const growth = setInterval(() => setHeapGrowth(options), checkMs.idle).unref();
-  const stopCollecting = collectEarly(youngGeneration, { lastZxid, utilization });
+  const { isMarking, stop: stopObserving } = observeMarking();
+  const stopCollecting = collectEarly(youngGeneration, { lastZxid, utilization, isMarking });
   return () => {
     clearInterval(growth);
     stopCollecting();
+    stopObserving();
   };
 }
