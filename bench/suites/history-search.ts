@@ -112,7 +112,7 @@ async function measure(search: Search, checkout: string): Promise<Cost> {
     const after = costOf(server);
     return { bytes: bytes + after.bytes - before.bytes, seconds: seconds + after.seconds - before.seconds };
   } finally {
-    await server.close({ keep: true });
+    await server.stop('SIGKILL');
   }
 }
 
