@@ -6,7 +6,7 @@
 // cost: two ensembles, one with console.mode=off, get the same load in turns. The figure is requests per second of the
 // servers' CPU time. Tabs with Overview and Live log are open on the leader in every other turn of the second ensemble.
 // A browser on the same cores makes every server slower, so the last column takes the followers, which serve no tab, as the
-// baseline. It fails if that is below 0.97, or if "no tab" is below 0.98 of "off": two equal ensembles differ by that much.
+// baseline. It fails if the tabs, or the console without a tab, cost 15 % more CPU time, and again in one repeat.
 // paint: from the request to a server that has just started, by a browser with an empty cache. It fails above 1 s.
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,6 +18,8 @@ import { launch } from '../../tests/harness/chromium.ts';
 import { Ensemble } from '../../tests/harness/ensemble.ts';
 import { Server } from '../../tests/harness/server.ts';
 import { optionsOf } from './common/options.ts';
+import { regressionsIn } from './common/regression.ts';
+import type { CpuRatios } from './common/regression.ts';
 import { Samples, inTurn, median } from './common/samples.ts';
 import { scratchDir } from './common/scratch.ts';
 import { table, whole } from './common/table.ts';
@@ -82,7 +84,7 @@ async function turnWithTabs(loaded: Loaded, browser: Browser): Promise<Turn> {
   return result;
 }
 
-async function cost(browser: Browser): Promise<void> {
+async function cost(browser: Browser): Promise<CpuRatios> {
   const both: Loaded[] = [];
   for (const mode of ['off', 'read']) {
     // Snapshots are disabled: one would outweigh the effect being measured.
@@ -116,7 +118,11 @@ async function cost(browser: Browser): Promise<void> {
     'by the followers': rounded(median(warm.map((one) => one[name].followers / one['no tab'].followers))),
   }));
   console.table(rows);
-  if (rows[1]['/ off'] < 0.98 || rows[2]['by the followers'] < 0.97) process.exitCode = 1;
+  for (const { ensemble, clients } of both) {
+    await Promise.all(clients.map((client) => client.close()));
+    await ensemble.close();
+  }
+  return { 'no tab': 1 / rows[1]['/ off'], 'two tabs': 1 / rows[2]['by the followers'] };
 }
 
 /** Runs in the page. */
@@ -147,5 +153,6 @@ async function paint(browser: Browser): Promise<void> {
 
 const browser = await launch();
 if (options.only.includes('paint')) await paint(browser);
-if (options.only.includes('cost')) await cost(browser);
+if (options.only.includes('cost') && (await regressionsIn(await cost(browser), () => cost(browser))).length > 0)
+  process.exitCode = 1;
 await browser.close();

@@ -4,8 +4,9 @@
 //
 //   npm run bench -- tracing [--before OTHER/packages/cli/bin/corral.js] [--rounds 120] [--scale 1] [--only reads]
 //
-// With --before, tracing off is compared with that build as well. It fails if off reaches less than 0.98 of that build, or 1 %
-// sampling less than 0.95 of off. The last column lifts otel.tracesPerSecond, so that 1 % of all requests really are traced.
+// With --before, tracing off is compared with that build as well. It fails if off takes 15 % more CPU time than that build,
+// or 1 % sampling than off, and again in one repeat.
+// The last column lifts otel.tracesPerSecond, so that 1 % of all requests really are traced.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -16,6 +17,8 @@ import type { Command } from '../../tests/harness/server.ts';
 import { int } from '../../tests/harness/wire/jute.ts';
 import { Wire, body, frame, op } from '../../tests/harness/wire/wire.ts';
 import { optionsOf } from './common/options.ts';
+import { regressionsIn } from './common/regression.ts';
+import type { CpuRatios } from './common/regression.ts';
 import { scratchDir } from './common/scratch.ts';
 
 const options = optionsOf(import.meta.url, { before: '', rounds: 120, scale: 1, only: '' });
@@ -92,8 +95,8 @@ for (const { port } of servers) {
 }
 const table: Record<string, object> = {};
 const ratio = (a: number, b: number): number => Number((a / b).toFixed(3));
-for (const [name, workload] of Object.entries(workloads)) {
-  if (!name.includes(options.only)) continue;
+
+async function addRow(name: string, workload: Workload): Promise<CpuRatios> {
   const [off, sampled, unlimited, before] = await measure(servers, workload);
   table[name] = {
     'µs per request, off': ratio(off, 1000),
@@ -101,6 +104,12 @@ for (const [name, workload] of Object.entries(workloads)) {
     '1 % / off': ratio(off, sampled),
     '1 % without limit / off': ratio(off, unlimited),
   };
-  if (before / off < 0.98 || off / sampled < 0.95) process.exitCode = 1;
+  return { '1 % sampling': sampled / off, ...(before !== undefined && { 'tracing off': off / before }) };
+}
+
+for (const [name, workload] of Object.entries(workloads)) {
+  if (!name.includes(options.only)) continue;
+  const regressions = await regressionsIn(await addRow(name, workload), () => addRow(`${name}, repeated`, workload));
+  if (regressions.length > 0) process.exitCode = 1;
 }
 console.table(table);

@@ -12,7 +12,7 @@ function bench(line: string): Promise<string> {
 }
 
 const runs: [line: string, last: RegExp][] = [
-  ['--quick --only get+64x1', /get 64x1: [\d.]+ times Apache, baseline \d/],
+  ['--quick --only get+64x1', /get 64x1: [\d.]+ times Apache's CPU time, baseline \d/],
   ['compare --quick --tls --only get --servers corral,canned', /canned +get[^]*### Latency/],
   ['compare --ensemble 3 --only life,failover --rounds 1 --kills 1 --znodes 99 --servers corral', /a round, s \| \d/],
   ['aging --gib 0.1', /No server halted[^]*\| 3 \| \d/],

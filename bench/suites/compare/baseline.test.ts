@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { asset } from '../../../tests/harness/places.ts';
 import { withFigures } from '../common/page.ts';
 import { compare, publishedRatios, ratiosOf } from './baseline.ts';
@@ -9,21 +9,19 @@ import { runKey } from './report.ts';
 
 test('a ratio compares the two servers in the same round, and needs both', () => {
   const [both, alone] = suiteOf(1).cases;
-  const rounds = (...counts: number[]) => counts.map((ops) => ({ ops, seconds: 2 }));
+  const rounds = (...counts: number[]) => counts.map((ops) => ({ ops, serverCpuSeconds: 2 }));
   const runs = new Map([
-    [runKey('corral', both), rounds(200, 90)],
+    [runKey('corral', both), rounds(200, 120)],
     [runKey('apache', both), rounds(100, 30)],
     [runKey('corral', alone), rounds(1, 1)],
   ]);
-  expect(ratiosOf([both, alone], runs)).toEqual({ [both.name]: [2, 3] });
+  expect(ratiosOf([both, alone], runs)).toEqual({ [both.name]: [0.5, 0.25] });
 });
 
-test.each([
-  [[2, 2.5, 3].map((ratio) => 0.85 * ratio), true, 'SLOWER'],
-  [[1.5, 2.26, 2.3], false, 'ok'],
-  [[1], false, 'not judged'],
-])('rounds of %j against a baseline of 2 to 3 are slower: %s', (get, isSlower, word) => {
-  expect(compare({ get: [2, 2.5, 3] }, { get })).toEqual([{ isSlower, line: expect.stringContaining(word) }]);
+test('the median of at least three rounds is judged', () => {
+  const log = vi.fn();
+  expect(compare({ get: [2, 2.5, 3], set: [1] }, { get: [1, 5, 6], set: [9, 9] }, log)).toEqual({ get: 2 });
+  expect(log).toHaveBeenLastCalledWith(expect.stringMatching(/^set: .*not judged/));
 });
 
 test.each([
@@ -37,14 +35,20 @@ test.each([
 });
 
 test('the baseline follows the page, and an unreadable table is an error', () => {
-  const page = withFigures('', 'compare-1', '| case | ratio |\n| --- | --: |\n| get 1x1 | 3.20 |\n\n| start | 1 |');
-  expect(publishedRatios(page, suiteOf(1))).toEqual({ 'get 1x1': [3.2] });
-  for (const word of ['ratio', '3.20'])
-    expect(() => publishedRatios(page.replace(word, 'x'), suiteOf(1))).toThrow('no table of ratios');
+  const page = withFigures(
+    '',
+    'compare-1',
+    '| case | CPU per operation, µs |\n| --- | --: |\n| get 1x1 | 300 / 1,200 |\n\n| start | 1 |',
+  );
+  expect(publishedRatios(page, suiteOf(1))).toEqual({ 'get 1x1': [0.25] });
+  for (const word of ['CPU', '300'])
+    expect(() => publishedRatios(page.replace(word, 'x'), suiteOf(1))).toThrow('no table of CPU times');
 });
 
 test('a new case has no baseline', () => {
-  expect(compare({}, { get: [1, 1, 1] })).toEqual([{ isSlower: false, line: 'get: no baseline' }]);
+  const log = vi.fn();
+  expect(compare({}, { get: [1, 1, 1] }, log)).toEqual({});
+  expect(log).toHaveBeenCalledWith('get: no baseline');
 });
 
 test('a baseline is not saved without Apache', () => {

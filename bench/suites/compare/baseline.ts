@@ -1,30 +1,29 @@
-// Detects regressions against the published figures. A baseline holds ratios to Apache's throughput in the same round,
-// because operations per second say more about the machine than about the code.
+// Detects regressions against the published figures. A baseline holds ratios to Apache's CPU time in the same round,
+// because microseconds say more about the machine than about the code.
 
 import { figuresIn } from '../common/page.ts';
+import type { CpuRatios } from '../common/regression.ts';
 import { nameOf } from './cases.ts';
 import type { BenchCase, Suite } from './cases.ts';
-import { runKey } from './report.ts';
+import { cpuColumn, runKey } from './report.ts';
 import type { LoadResult } from '../../generator/run.ts';
 import { spread } from './stats.ts';
 
-/** By the name of a case: Corral's throughput divided by Apache's, for each round. */
+/** By the name of a case: Corral's CPU time per operation divided by Apache's, for each round. */
 export type Ratios = Readonly<Record<string, readonly number[]>>;
 
-/** A median scatters by about 5 %, so a loss of 15 % is below this and an unchanged build above it. */
-const tolerance = 0.9;
 /** Minimum number of rounds for a comparison; with fewer, a regression cannot be told from noise. */
 const roundsMin = 3;
 
-type Run = Pick<LoadResult, 'ops' | 'seconds'>;
-const rate = ({ ops, seconds }: Run): number => ops / seconds;
+type Run = Pick<LoadResult, 'ops' | 'serverCpuSeconds'>;
+const cost = ({ ops, serverCpuSeconds }: Run): number => serverCpuSeconds / ops;
 
 export function ratiosOf(cases: readonly BenchCase[], runs: ReadonlyMap<string, readonly Run[]>): Ratios {
   const ratios: Record<string, number[]> = {};
   for (const one of cases) {
     const [corral, apache] = [runs.get(runKey('corral', one)), runs.get(runKey('apache', one))];
     if (corral === undefined || apache === undefined) continue;
-    ratios[one.name] = corral.map((run, round) => Number((rate(run) / rate(apache[round])).toFixed(2)));
+    ratios[one.name] = corral.map((run, round) => cost(run) / cost(apache[round]));
   }
   return ratios;
 }
@@ -35,21 +34,27 @@ export function publishedRatios(page: string, suite: Suite): Ratios {
   if (figures === undefined || suite.variant === '-etcd') return {};
   const lines = figures.split('\n\n')[0].split('\n');
   const [head = [], , ...rows] = lines.map((line) => line.split('|').map((cell) => cell.trim()));
-  const ratios = rows.map((cells): [string, number[]] => [cells[1], [Number(cells[head.indexOf('ratio')])]]);
+  const ratios = rows.map((cells): [string, number[]] => {
+    const [corral, apache] = (cells[head.indexOf(cpuColumn)] ?? '').replaceAll(',', '').split('/').map(Number);
+    return [cells[1], [corral / apache]];
+  });
   if (ratios.length === 0 || !ratios.every(([, [ratio]]) => ratio > 0))
-    throw new Error(`the benchmark page has no table of ratios for ${nameOf(suite)}`);
+    throw new Error(`the benchmark page has no table of CPU times for ${nameOf(suite)}`);
   return Object.fromEntries(ratios);
 }
 
-/** One line for each case. A case is slower when its median is below the tolerance of the baseline's. */
-export function compare(baseline: Ratios, ratios: Ratios): { readonly line: string; readonly isSlower: boolean }[] {
-  return Object.entries(ratios).map(([name, rounds]) => {
+/** Logs one line for each case. Returns the medians, divided by the baseline's, of the cases that can be judged. */
+export function compare(baseline: Ratios, ratios: Ratios, log: (line: string) => void): CpuRatios {
+  const judged: Record<string, number> = {};
+  for (const [name, rounds] of Object.entries(ratios)) {
     const [before, now] = [spread(baseline[name] ?? []), spread(rounds)];
-    if (before === undefined || now === undefined) return { line: `${name}: no baseline`, isSlower: false };
-    const isJudged = now.count >= roundsMin;
-    const isSlower = isJudged && now.median < tolerance * before.median;
-    const verdict = isJudged ? (isSlower ? 'SLOWER' : 'ok') : `not judged with fewer than ${roundsMin} rounds`;
-    const figures = `${now.median.toFixed(2)} times Apache, baseline ${before.median.toFixed(2)}`;
-    return { line: `${name}: ${figures}: ${verdict}`, isSlower };
-  });
+    if (before === undefined || now === undefined) {
+      log(`${name}: no baseline`);
+      continue;
+    }
+    if (now.count >= roundsMin) judged[name] = now.median / before.median;
+    const note = name in judged ? '' : `: not judged with fewer than ${roundsMin} rounds`;
+    log(`${name}: ${now.median.toFixed(3)} times Apache's CPU time, baseline ${before.median.toFixed(3)}${note}`);
+  }
+  return judged;
 }

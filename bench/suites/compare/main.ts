@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { store } from '../../../tests/harness/places.ts';
 import type { LoadResult } from '../../generator/run.ts';
 import { benchmarkPage, storeResults, writeFigures } from '../common/page.ts';
+import { regressionsIn } from '../common/regression.ts';
+import type { CpuRatios } from '../common/regression.ts';
 import { Samples, inTurn } from '../common/samples.ts';
 import { whole } from '../common/table.ts';
 import { compare, publishedRatios, ratiosOf } from './baseline.ts';
@@ -16,6 +18,7 @@ import { buildEtcd } from './etcd.ts';
 import { checkOpenFiles, machineFacts, machineWarnings } from './machine.ts';
 import { measureCase, measureFailOver, measureLife, warmUp, warmUpCase } from './measure.ts';
 import type { LifeRun } from './measure.ts';
+import { pairsMin } from './pairs.ts';
 import { planOf, usage } from './plan.ts';
 import type { Plan } from './plan.ts';
 import { pairedIn, render, renderBesideEtcd, renderForPage, renderPairs, runKey } from './report.ts';
@@ -38,7 +41,8 @@ function logRun(kind: ServerKind, one: BenchCase, run: LoadResult): void {
   );
 }
 
-const runs = new Samples<LoadResult>();
+type Runs = Samples<LoadResult>;
+
 const lives = new Samples<LifeRun, ServerKind>();
 
 const subjectOf = (plan: Plan, kind: ServerKind): Subject => ({
@@ -50,7 +54,12 @@ const subjectOf = (plan: Plan, kind: ServerKind): Subject => ({
 });
 
 /** The rounds of a case follow each other, because the speed of a machine drifts. */
-async function measureCases({ cases, timing }: Plan, rounds: number, all: readonly Servers[]): Promise<void> {
+async function measureCases(
+  { cases, timing }: Plan,
+  rounds: number,
+  all: readonly Servers[],
+  runs: Runs,
+): Promise<void> {
   for (const servers of all) await warmUp(servers, timing);
   for (const one of cases) {
     for (const servers of all) await warmUpCase(servers, one, timing);
@@ -77,14 +86,16 @@ async function measureLives(plan: Plan, measure: typeof measureLife, count: numb
     }
 }
 
-async function measureAll(plan: Plan): Promise<void> {
+async function measureAll(plan: Plan): Promise<Runs> {
+  const runs: Runs = new Samples();
   // Two processes of one build differ by a few percent, so each pair of `--before` gets new ones.
   const starts = plan.before === undefined ? 1 : plan.rounds;
   const subjects = plan.kinds.map((kind) => subjectOf(plan, kind));
   for (let start = 0; start < starts && plan.cases.length > 0; start++)
-    await withAll(inTurn(start, subjects), (all) => measureCases(plan, plan.rounds / starts, all));
+    await withAll(inTurn(start, subjects), (all) => measureCases(plan, plan.rounds / starts, all, runs));
   if (plan.life) await measureLives(plan, measureLife, plan.znodes);
   if (plan.kills > 0) await measureLives(plan, measureFailOver, plan.kills);
+  return runs;
 }
 
 function planOrExit(args: string[]): Plan | undefined {
@@ -115,7 +126,7 @@ async function main(): Promise<void> {
     log('building etcd; the first time takes minutes');
     await buildEtcd();
   }
-  await measureAll(plan);
+  const runs = await measureAll(plan);
   const hasThreads = plan.settings.some((setting) => /^threads=(?!0$)/.test(setting));
   const measured = { suite, cases: plan.cases, runs, lives, hasThreads, znodes: plan.life ? plan.znodes : 0 };
   const renderSuite = suite.variant === '-etcd' ? renderBesideEtcd : render;
@@ -123,23 +134,37 @@ async function main(): Promise<void> {
   process.stdout.write(`${section}\n`);
   const results = { facts, runs: [...runs], lives: [...lives] };
   if (plan.json !== undefined) await writeFile(plan.json, JSON.stringify(results, undefined, 2));
-  if (plan.before === undefined) await compareWithBaseline(plan, ratiosOf(plan.cases, runs));
-  else if (plan.cases.some((one) => pairedIn(measured, one).verdict === 'slower')) process.exitCode = 1;
+  if (await hasRegressed(plan, runs)) process.exitCode = 1;
   if (plan.out === benchmarkPage && process.exitCode === 1)
     return log('the page keeps its figures, because they are the baseline; --save-baseline replaces them');
   if (plan.out !== undefined) writeFigures(plan.out, nameOf(suite), renderForPage(measured, facts));
   if (plan.out === benchmarkPage) storeResults(nameOf(suite), results);
 }
 
-async function compareWithBaseline({ suite, savesBaseline }: Plan, ratios: Ratios): Promise<void> {
-  const file = join(store, `baseline-${suite.servers}${suite.variant}.json`);
+async function hasRegressed(plan: Plan, runs: Runs): Promise<boolean> {
+  const judge = plan.before === undefined ? compareWithBaseline : compareWithBefore;
+  const repeat = async (names: readonly string[]): Promise<CpuRatios> => {
+    const again = { ...plan, cases: plan.cases.filter(({ name }) => names.includes(name)), life: false, kills: 0 };
+    return judge(again, await measureAll(again));
+  };
+  return (await regressionsIn(await judge(plan, runs), repeat)).length > 0;
+}
+
+function compareWithBefore({ cases, rounds }: Plan, runs: Runs): CpuRatios {
+  if (rounds < pairsMin) return {};
+  return Object.fromEntries(cases.map((one) => [one.name, pairedIn({ runs }, one).cpuPerOp!.median]));
+}
+
+async function compareWithBaseline({ suite, cases, savesBaseline }: Plan, runs: Runs): Promise<CpuRatios> {
+  const file = join(store, `cpu-baseline-${suite.servers}${suite.variant}.json`);
   const saved = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ratios) : {};
   if (existsSync(file)) log(`the ratios saved in ${file} replace the published ones`);
   const published = publishedRatios(await readFile(benchmarkPage, 'utf8'), suite);
-  const verdicts = compare({ ...published, ...saved }, ratios);
-  for (const { line } of verdicts) log(line);
-  if (savesBaseline) await writeFile(file, `${JSON.stringify({ ...saved, ...ratios }, undefined, 2)}\n`);
-  else if (verdicts.some(({ isSlower }) => isSlower)) process.exitCode = 1;
+  const ratios = ratiosOf(cases, runs);
+  const judged = compare({ ...published, ...saved }, ratios, log);
+  if (!savesBaseline) return judged;
+  await writeFile(file, `${JSON.stringify({ ...saved, ...ratios }, undefined, 2)}\n`);
+  return {};
 }
 
 await main();

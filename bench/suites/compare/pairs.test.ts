@@ -8,13 +8,13 @@ const runs = (rates: readonly number[]): LoadResult[] =>
 const before = [100, 300, 200, 50, 400];
 
 test.each([
-  [[0.9, 0.95, 0.99, 0.9, 0.9], 'slower'],
-  [[1.1, 1.05, 1.01, 1.1, 1.1], 'faster'],
-  [[0.9, 0.9, 1.01, 0.9, 0.9], 'no clear difference'],
-  [[0.99, 0.98, 0.99, 0.98, 0.99], 'no clear difference'],
+  [[1.16, 1.2, 0.9, 1.16, 1], 'slower'],
+  [[0.8, 0.85, 1.1, 0.8, 0.8], 'faster'],
+  [[1.14, 1.14, 1.7, 1.14, 1.1], 'no clear difference'],
+  [[0.9, 0.9, 0.9, 0.9, 0.9], 'no clear difference'],
   [[0.5, 0.5, 0.5, 0.5], 'too few pairs'],
-])('ratios of %j are: %s', (ratios, verdict) => {
-  const now = ratios.map((ratio, round) => ratio * before[round]);
+])('CPU ratios of %j are: %s', (ratios, verdict) => {
+  const now = ratios.map((ratio, round) => before[round] / ratio);
   expect(paired(runs(now), runs(before)).verdict).toBe(verdict);
 });
 

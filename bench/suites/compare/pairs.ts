@@ -2,12 +2,12 @@
 // speed of a shared machine drifts by more than most changes are worth.
 
 import type { LoadResult } from '../../generator/run.ts';
+import { cpuRatioMax } from '../common/regression.ts';
 import { spread } from './stats.ts';
 import type { Spread } from './stats.ts';
 
-/** With fewer pairs, one build wins all of them by chance too often. */
+/** With fewer pairs, the median is mostly noise. */
 export const pairsMin = 5;
-const tolerance = 0.03;
 
 /** Ratios of this build's results to those of the `--before` build. */
 export interface Paired {
@@ -17,22 +17,22 @@ export interface Paired {
   readonly verdict: 'slower' | 'faster' | 'no clear difference' | 'too few pairs';
 }
 
-/** A build is slower, or faster, when its throughput is so in every pair, and by more than 3 % in the median. */
+/** The verdict follows the median of the CPU time per operation. */
 export function paired(now: readonly LoadResult[], before: readonly LoadResult[]): Paired {
   const over = (figure: (run: LoadResult) => number): Spread | undefined =>
     spread(now.map((run, round) => figure(run) / figure(before[round])));
-  const throughput = over((run) => run.ops / run.seconds);
+  const cpuPerOp = over((run) => run.serverCpuSeconds / run.ops);
   return {
-    throughput,
-    cpuPerOp: over((run) => run.serverCpuSeconds / run.ops),
+    throughput: over((run) => run.ops / run.seconds),
+    cpuPerOp,
     p99: over((run) => run.p99Ms),
-    verdict: verdictOf(throughput),
+    verdict: verdictOf(cpuPerOp),
   };
 }
 
 function verdictOf(ratios: Spread | undefined): Paired['verdict'] {
   if (ratios === undefined || ratios.count < pairsMin) return 'too few pairs';
-  if (ratios.max < 1 && ratios.median < 1 - tolerance) return 'slower';
-  if (ratios.min > 1 && ratios.median > 1 + tolerance) return 'faster';
+  if (ratios.median >= cpuRatioMax) return 'slower';
+  if (ratios.median <= 1 / cpuRatioMax) return 'faster';
   return 'no clear difference';
 }

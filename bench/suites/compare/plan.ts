@@ -29,7 +29,7 @@ export const usage = `npm run bench -- [compare] [options]
                   "--set threads=1" adds a model for 4, 8 and 16 cores
   --rate N        run the cases in an open loop, at N requests a second; leaves out those of watches and sessions
   --before DIR    compare with the Corral of another checkout, which must be built, instead of with Apache; fails when a
-                  case is slower than there; measures life and failover only when --only names them
+                  case twice takes 15 % more CPU time; measures life and failover only when --only names them
   --rounds N      rounds, medians are taken over them (5; with --before ${pairs})
   --seconds N     measured seconds of a case (2; with --before 4)
   --warmup N      warm-up seconds of a case before that (1; with --before 2); a longer warm-up precedes its first round

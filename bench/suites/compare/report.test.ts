@@ -126,7 +126,10 @@ describe('report', () => {
     const both = withFigures(first, nameOf(three), renderForPage(measured(300), []));
     const page = withFigures(both, nameOf(alone), renderForPage(measured(400), []));
     expect(page).toMatch(/^Words\./);
-    expect([alone, three].map((suite) => publishedRatios(page, suite)[get.name])).toEqual([[4], [3]]);
+    expect([alone, three].map((suite) => publishedRatios(page, suite)[get.name])).toEqual([
+      [1 / 4],
+      [expect.closeTo(1 / 3)],
+    ]);
   });
 
   test('judges an ensemble by its own targets and says that figures are of all servers', () => {

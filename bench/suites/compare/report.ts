@@ -232,7 +232,7 @@ export function renderBesideEtcd(measured: Measured, facts: readonly string[]): 
 }
 
 /** Compares this build with the `--before` build in one case. */
-export const pairedIn = ({ runs }: Measured, one: BenchCase): Paired =>
+export const pairedIn = ({ runs }: Pick<Measured, 'runs'>, one: BenchCase): Paired =>
   paired(runs.get(runKey('corral', one)) ?? [], runs.get(runKey('before', one)) ?? []);
 
 /** The report of `--before`. */
@@ -248,7 +248,10 @@ export function renderPairs(measured: Measured, facts: readonly string[]): strin
   return parts.filter((part) => part !== '').join('\n\n');
 }
 
-/** The tables of the benchmark page: medians only. The column `ratio` is the baseline of later runs. */
+/** This column of the benchmark page is the baseline of later runs. */
+export const cpuColumn = 'CPU per operation, µs';
+
+/** The tables of the benchmark page: medians only. */
 export function renderForPage(measured: Measured, facts: readonly string[]): string {
   const [rival, title] =
     measured.suite.variant === '-etcd' ? (['etcd', 'etcd'] as const) : (['apache', 'Apache'] as const);
@@ -259,7 +262,7 @@ export function renderForPage(measured: Measured, facts: readonly string[]): str
     const pairs = keys.map((key) => both.map((of) => shown(of[key])).join(' / '));
     return [one.name, ...rates, ratio(both[0].opsPerSecond, both[1].opsPerSecond)?.toFixed(2) ?? none, ...pairs];
   });
-  const costs = ['p99, ms', 'CPU per operation, µs', 'busiest thread, µs'];
+  const costs = ['p99, ms', cpuColumn, 'busiest thread, µs'];
   const tables = [table(['case', 'Corral, ops/s', `${title}, ops/s`, 'ratio', ...costs], rows)];
   const lifeRows = measured.suite.lifeRows.flatMap(({ key, name, unit }) => {
     const both = [lifeOf(measured, 'corral', key), lifeOf(measured, rival, key)];
