@@ -3,7 +3,7 @@ import type { EnsembleConfig, Epoch } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { Configuration } from './configuration.ts';
 import { epochStart } from './history.ts';
-import { configOf } from './testing/election-world.ts';
+import { configOf } from './testing/configs.ts';
 
 const epoch = (number: number): Epoch => number as Epoch;
 const version = (of: number, counter: number): EnsembleConfig => ({

@@ -2,7 +2,7 @@ import { parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { QuorumVerifier, Quorums } from './quorum.ts';
-import { configOf, memberLine } from './testing/election-world.ts';
+import { configOf, memberLine } from './testing/configs.ts';
 
 const groupsOf = (sids: readonly number[], ...lines: string[]): EnsembleConfig =>
   parseEnsembleConfig([...sids.map((sid) => memberLine(sid)), ...lines].join('\n'));

@@ -1,6 +1,6 @@
 import { formatEnsembleConfig, zxidNone } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { configOf } from '../testing/election-world.ts';
+import { configOf } from '../testing/configs.ts';
 import { looks, open, says } from '../testing/one-election.ts';
 
 test('a looking server broadcasts a vote for itself', () => {

@@ -13,7 +13,7 @@ import { meshLimits } from './connection.ts';
 import { ElectionMesh } from './mesh.ts';
 import type { OwnNotification } from './options.ts';
 import { Quorums } from '../quorum.ts';
-import { configOf } from '../testing/election-world.ts';
+import { configOf } from '../testing/configs.ts';
 
 class FakeLink implements PeerLink {
   readonly address: string;

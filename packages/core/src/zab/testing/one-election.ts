@@ -6,7 +6,7 @@ import type { OwnNotification } from '../election/options.ts';
 import type { Proof } from '../election/received-configs.ts';
 import { Quorums } from '../quorum.ts';
 import type { Vote } from '../election/vote.ts';
-import { configOf } from './election-world.ts';
+import { configOf } from './configs.ts';
 
 export interface Setting {
   readonly sid?: number;
