@@ -47,7 +47,7 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
   const configVersion = config?.version ?? ghost.proposals.get(before)?.configVersion ?? 0;
   ghost.proposals.set(zxid, { zxid, hash, previous: before, configVersion, leader: sid, payload: payload.slice() });
   ghost.newestProposal = Math.max(ghost.newestProposal, zxid);
-  ghost.largestProposalBytes = Math.max(ghost.largestProposalBytes, payload.length);
+  ghost.sizes.proposed(content, payload.length);
   markTxn(ghost, content);
   // The proposals of a deposed leader can never be committed.
   const isDeposed = [...ghost.established.keys()].some((later) => later > epoch);

@@ -176,6 +176,7 @@ export abstract class ClientSession {
   }
 
   #send(bytes: Uint8Array): void {
+    this.world.auditor.ghost.sizes.requested(bytes.length);
     if (this.#connection !== undefined) this.world.network.send(this.#connection.toAcceptor, bytes);
   }
 

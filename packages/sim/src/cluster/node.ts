@@ -6,6 +6,7 @@ import { CrashSignal, DiskError, SimDisk } from '../disk/disk.ts';
 import type { Place } from '../network/network.ts';
 import type { Connection, End, NetPort } from '../network/pipe.ts';
 import { dataDir, initializeFile, nameOf } from '../base/addresses.ts';
+import { DiskDelays } from './disk-delays.ts';
 import { SimProcess } from './process.ts';
 import type { Ending, ProcessOwner } from './process.ts';
 import type { World } from './world.ts';
@@ -25,6 +26,7 @@ export class SimNode implements Place, ProcessOwner {
   isStandalone = false;
   starts = 0;
   diskDelayMs = 0;
+  readonly diskDelays = new DiskDelays();
 
   constructor(world: World, sid: number) {
     this.#world = world;

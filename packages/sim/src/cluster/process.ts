@@ -28,6 +28,7 @@ import type {
 import type { Zxid } from '@corral/protocol';
 import type { NodeClock } from '../base/clock.ts';
 import type { SimDisk } from '../disk/disk.ts';
+import type { DiskDelays } from './disk-delays.ts';
 import { ClientEnd, Numbers, PeerEnd } from './sockets.ts';
 import type { EndOwner } from './sockets.ts';
 import { SimNames } from '../network/dns.ts';
@@ -50,6 +51,7 @@ export interface ProcessOwner {
   readonly clock: NodeClock;
   /** Extra latency of each disk operation, in milliseconds. */
   readonly diskDelayMs: number;
+  readonly diskDelays: DiskDelays;
   readonly isStandalone: boolean;
   /** Called when the process halts or reaches a crash point. */
   stopped(ending: Ending, reason: string): void;
@@ -197,17 +199,18 @@ export class SimProcess implements EndOwner, Time {
 
   // Simulated disk I/O.
 
-  #schedule(change: () => void): void {
+  #schedule(change: () => void, since = this.#world.queue.now): void {
     if (this.#isStarting) return change();
     const { queue, scheduler } = this.#world;
     queue.after(scheduler.delay(this.sid, 'disk') + this.#owner.diskDelayMs, () => {
-      if (this.#stuck !== undefined) this.#stuck.push(change);
-      else this.#change(change);
+      if (this.#stuck !== undefined) this.#stuck.push(() => this.#schedule(change, since));
+      else this.#change(change, queue.now - since);
     });
   }
 
-  #change(change: () => void): void {
+  #change(change: () => void, delayMs: number): void {
     if (!this.isAlive) return;
+    this.#owner.diskDelays.add(delayMs);
     change();
     this.#hasCrashed();
   }
@@ -254,9 +257,9 @@ export class SimProcess implements EndOwner, Time {
   }
 
   releaseDisk(): void {
-    const changes = this.#stuck ?? [];
+    const retries = this.#stuck ?? [];
     this.#stuck = undefined;
-    for (const change of changes) this.#schedule(change);
+    for (const retry of retries) retry();
   }
 
   /** Reports a violation if a message is sent before disk operation `durable`, on which it depends, completes. */

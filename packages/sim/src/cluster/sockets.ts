@@ -20,6 +20,10 @@ export interface EndOwner {
 export class Numbers {
   readonly #used = new Set<number>();
 
+  get count(): number {
+    return this.#used.size;
+  }
+
   take(): number {
     let number = 0;
     while (this.#used.has(number)) number++;

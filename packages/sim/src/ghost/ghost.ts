@@ -8,6 +8,7 @@ import { winsGroups } from '../knobs/hierarchy.ts';
 import type { Hierarchy } from '../knobs/hierarchy.ts';
 import { isMark } from './coverage-points.ts';
 import type { Mark } from './coverage-points.ts';
+import { Sizes } from './sizes.ts';
 import { Violation } from './violation.ts';
 import type { Report } from './violation.ts';
 
@@ -105,7 +106,7 @@ export class Ghost {
   readonly proposals = new Map<number, Proposal>();
   /** The highest zxid that was ever proposed. */
   newestProposal = 0;
-  largestProposalBytes = 0;
+  readonly sizes = new Sizes();
   /** All committed transactions, in commit order. */
   readonly committed: { readonly zxid: number; readonly hash: number }[] = [];
   readonly committedHash = new Map<number, number>();

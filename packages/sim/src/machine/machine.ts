@@ -36,12 +36,10 @@ export interface Machine {
   readonly isServing: boolean;
   /** Like `isServing`, but false while the server is stalled or lags. */
   readonly acceptsClients?: boolean;
-  /** Sizes of the log records that are not durable, of the history in memory, and of the tree. */
-  readonly queues?: Readonly<Record<'pendingBytes' | 'historyBytes' | 'treeBytes' | 'largestTxnBytes', number>>;
+  /** Sizes of the log records that are not durable, and of the history in memory. */
+  readonly queues?: Readonly<Record<'pendingBytes' | 'historyBytes', number>>;
   readonly isReadOnly?: boolean;
   readonly hasVote?: boolean;
-  /** The extension of initLimit after a slow epoch write, in a role that does not serve yet. */
-  readonly diskAllowanceMs?: number;
   /** True if a transaction waits to be logged. A leader may already have it in a snapshot, but has not acknowledged it. */
   readonly hasUnloggedTxn?: boolean;
   /** While the server is looking: the versions of the configurations whose quorums an election needs. */

@@ -81,15 +81,8 @@ class MemberMachine extends EngineMachine<Member> implements Machine {
     return !this.engine.zab.disk.batches.idle;
   }
   get queues(): NonNullable<Machine['queues']> {
-    const { pendingLogBytes, zab, treeBytes } = this.engine;
-    const { history } = zab.local;
-    let largestTxnBytes = 0;
-    for (let at = 0; at < history.length; at++)
-      largestTxnBytes = Math.max(largestTxnBytes, history.at(at)!.payload.length);
-    return { pendingBytes: pendingLogBytes, historyBytes: history.bytes, treeBytes, largestTxnBytes };
-  }
-  get diskAllowanceMs(): number {
-    return this.isServing ? 0 : this.engine.zab.local.diskAllowanceMs;
+    const { pendingLogBytes, zab } = this.engine;
+    return { pendingBytes: pendingLogBytes, historyBytes: zab.local.history.bytes };
   }
   get hasVote(): boolean {
     return this.engine.zab.local.vote.isHeld;

@@ -15,8 +15,6 @@ interface Watch {
   awaited: number;
   staleMs: number;
   hungMs: number;
-  treeBytes: number;
-  connections: number;
 }
 
 /** A server notices a delay at a tick, and timers may be late. */
@@ -41,7 +39,7 @@ export class Bounds {
     const { sid } = process;
     if (auditor.ghost.apache.has(sid)) return;
     if (this.#watches[sid]?.process !== process)
-      this.#watches[sid] = { process, steppedAt: now, awaited: 0, staleMs: 0, hungMs: 0, treeBytes: 0, connections: 0 };
+      this.#watches[sid] = { process, steppedAt: now, awaited: 0, staleMs: 0, hungMs: 0 };
     const watch = this.#watches[sid];
     // A paused process can do nothing, so a pause counts as one tick.
     const elapsedMs = Math.min(now - watch.steppedAt, knobs.tickMs);
@@ -80,7 +78,7 @@ export class Bounds {
     auditor.ghost.fail(66, 'hung disk', `server ${process.sid} ${what} after its disk has hung for ${watch.hungMs} ms`);
   }
 
-  #checkMemory(watch: Watch, { queues, connections, role, isServing, applied, epoch }: Machine): void {
+  #checkMemory(watch: Watch, { queues, role, isServing, applied, epoch }: Machine): void {
     if (queues === undefined) return;
     const { knobs, auditor, nodes, network } = this.#cluster;
     const { ghost } = auditor;
@@ -91,15 +89,12 @@ export class Bounds {
       if (bytes > limit)
         ghost.fail(67, 'bounded memory', `server ${sid} holds ${bytes} bytes ${name}; the limit is ${limit}`);
     };
-    watch.treeBytes = Math.max(watch.treeBytes, queues.treeBytes);
-    watch.connections = connections?.length ?? 0;
-    const open = this.#watches.reduce((sum, each) => sum + each.connections, 0);
+    const open = [...nodes.values()].reduce((sum, { process }) => sum + (process?.clients.count ?? 0), 0);
     this.#connectionsMax = Math.max(this.#connectionsMax, open);
-    // The ghost learns of a proposal only at the end of the leader's turn.
-    const largest = Math.max(ghost.largestProposalBytes, queues.largestTxnBytes);
+    const largest = ghost.sizes.largestTxn;
     const small = this.#connectionsMax * Math.min(smallRequestBytes, largest);
     const inFlight = nodes.size * (knobs.queueBytes + largest) + small;
-    const pinned = knobs.queueBytes + watch.treeBytes;
+    const pinned = knobs.queueBytes + ghost.sizes.tree;
     // Until its first commit, a server may hold all that it has recovered or received in a DIFF.
     if (!isServing || epochOfZxid(applied) !== epoch) return;
     if (role !== 'leading') return check('of history', queues.historyBytes, 8 * pinned + 2 * inFlight);

@@ -19,25 +19,32 @@ function electionMsMax({ knobs, voters }: Cluster, majority: readonly number[]):
   return Math.ceil(ms / (1 - driftPermille / 1000));
 }
 
+/** A role that saw a slow epoch write, on any server, may wait five times as long as that took instead of initLimit. */
+function slowDiskMs({ knobs: { initLimitMs }, nodes }: Cluster): number {
+  const injectedMs = Math.max(...[...nodes.values()].map(({ diskDelays }) => diskDelays.epochWriteMs));
+  return Math.max(0, 5 * Math.min(injectedMs, initLimitMs) - initLimitMs);
+}
+
 /** Checks the bound until the returned function is called. */
 export function watchElectionTime(cluster: Cluster, majority: readonly number[]): () => void {
   const { queue, auditor } = cluster;
   const { listeners } = auditor.wire;
   const limitMs = electionMsMax(cluster, majority);
   let since = queue.now;
-  // A disk that was slow before the healing extends initLimit once, to at most five times its length.
-  let slowMs = 0;
-  // A leader sends its first packet once a quorum has connected.
-  const sent = ({ isFromLeader }: SentPacket): void => {
-    if (isFromLeader) since = queue.now;
+  // Each voter may fail once.
+  const attemptsMax = cluster.voters.length + 1;
+  const attempts = new Set<number>();
+  // A leader sends its first packet once a quorum has connected. Attempts that keep failing gain no more time.
+  const sent = ({ isFromLeader, epoch }: SentPacket): void => {
+    if (isFromLeader && attempts.add(epoch).size <= attemptsMax) since = queue.now;
   };
   const check = (): void => {
     if (!listeners.has(sent)) return;
     // An injected fsync delay outlasts the healing, and its server is not healthy until it ends.
     const isDelayed = majority.some((sid) => cluster.node(sid).process?.isSnapshotDelayed === true);
     if (isDelayed || cluster.leaders.length > 0 || !isConnected(cluster, majority)) since = queue.now;
-    for (const sid of majority) slowMs = Math.max(slowMs, cluster.node(sid).process?.machine?.diskAllowanceMs ?? 0);
-    const allowedMs = limitMs + Math.min(slowMs, 4 * cluster.knobs.initLimitMs);
+    if (cluster.leaders.length > 0) attempts.clear();
+    const allowedMs = limitMs + slowDiskMs(cluster);
     if (queue.now - since <= allowedMs) return void queue.after(checkMs, check);
     const facts = `servers ${majority.join(', ')} are healthy and connected, but no leader had a quorum within ${allowedMs} ms`;
     auditor.ghost.fail(71, 'bounded election time', facts);
