@@ -22,7 +22,11 @@ function changed(path) {
   const found = statSync(path, { throwIfNoEntry: false });
   if (!found?.isDirectory()) return found?.mtimeMs ?? 0;
   const names = readdirSync(path).filter((name) => !/^(dist|node_modules|test-data)$|\.test\.ts$/.test(name));
-  return Math.max(found.mtimeMs, ...names.map((name) => changed(join(path, name))));
+  // A directory's time shows a deleted file, but that of a package also changes with the build's own output.
+  return Math.max(
+    names.includes('package.json') ? 0 : found.mtimeMs,
+    ...names.map((name) => changed(join(path, name))),
+  );
 }
 
 const newest = Math.max(...inputs.map((input) => changed(join(root, input))));
