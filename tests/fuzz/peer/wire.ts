@@ -1,8 +1,9 @@
 // An independent codec for the quorum and election ports. Like harness/wire, it shares no code with Corral.
 
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { Reader, bytes, int, long, text, vector } from '../../harness/wire/jute.ts';
+import { ByteStream } from '../../harness/wire/stream.ts';
 
 export const packet = {
   request: 1,
@@ -89,80 +90,22 @@ export interface Packet {
 }
 
 /** One end of a peer connection. It sends raw bytes, and receives packets one at a time. */
-export class PeerWire {
-  readonly socket: Socket;
+export class PeerWire extends ByteStream {
   /** The epoch that the leader has announced. */
   epoch = 0n;
-  readonly closed: Promise<unknown>;
-  chunks: Buffer[] = [];
-  size = 0;
-  waiting: (() => void)[] = [];
-  isClosed = false;
-
-  constructor(socket: Socket) {
-    this.socket = socket;
-    this.closed = new Promise((resolve) => socket.once('close', resolve));
-    socket.setNoDelay(true);
-    socket.on('error', () => {});
-    socket.on('data', (chunk: Buffer) => this.#push(chunk));
-    socket.once('close', () => {
-      this.isClosed = true;
-      this.#wake();
-    });
-  }
 
   /** Resolves with undefined if the connection fails. */
-  static async dial(port: number): Promise<PeerWire | undefined> {
-    const socket = connect({ port, host: '127.0.0.1' });
-    const isOpen = await new Promise<boolean>((resolve) => {
-      socket.once('connect', () => resolve(true));
-      socket.once('error', () => resolve(false));
-    });
-    return isOpen ? new PeerWire(socket) : undefined;
-  }
-
-  /** Resolves once the bytes are written; false if the connection is closed. */
-  send(...parts: readonly Buffer[]): Promise<boolean> {
-    if (this.isClosed || !this.socket.writable) return Promise.resolve(false);
-    return new Promise((resolve) => this.socket.write(Buffer.concat(parts), (error) => resolve(!error)));
-  }
-
-  #push(chunk: Buffer) {
-    this.chunks.push(chunk);
-    this.size += chunk.length;
-    this.#wake();
-  }
-
-  #wake() {
-    for (const resolve of this.waiting.splice(0)) resolve();
-  }
-
-  get buffer(): Buffer {
-    if (this.chunks.length > 1) this.chunks = [Buffer.concat(this.chunks, this.size)];
-    return this.chunks[0] ?? Buffer.alloc(0);
-  }
-
-  #drop(count: number) {
-    const rest = this.buffer.subarray(count);
-    this.chunks = rest.length > 0 ? [rest] : [];
-    this.size = rest.length;
-  }
-
-  #more(): Promise<void> {
-    return new Promise((resolve) => this.waiting.push(resolve));
+  static dial(port: number): Promise<PeerWire | undefined> {
+    return PeerWire.open(port).catch(() => undefined);
   }
 
   /** The next packet; undefined when the other end has closed. The stream after a SNAP packet is skipped. */
   async receive(): Promise<Packet | undefined> {
-    for (;;) {
-      const found = this.#packet();
-      if (found !== undefined) {
-        if (found.type === packet.snap) await this.#skipSnapshot();
-        return found;
-      }
-      if (this.isClosed) return undefined;
-      await this.#more();
-    }
+    let found: Packet | undefined;
+    await this.wait(() => (found = this.#packet()) !== undefined);
+    if (found?.type === packet.snap && (await this.wait(() => this.buffer.includes(snapshotEnd))) === 'ready')
+      this.shift(this.buffer.indexOf(snapshotEnd) + snapshotEnd.length);
+    return found;
   }
 
   #packet(): Packet | undefined {
@@ -172,7 +115,7 @@ export class PeerWire {
       reader.vector((r) => [r.text(), r.text()]);
       if (reader.at > this.size) return undefined;
       const received = { type, zxid, data: data === null ? null : Buffer.from(data) };
-      this.#drop(reader.at);
+      this.shift(reader.at);
       return received;
     } catch (error) {
       if (error instanceof RangeError) return undefined; // not all of it is here
@@ -180,22 +123,9 @@ export class PeerWire {
     }
   }
 
-  async #skipSnapshot(): Promise<void> {
-    for (;;) {
-      const at = this.buffer.indexOf(snapshotEnd);
-      if (at >= 0) return this.#drop(at + snapshotEnd.length);
-      if (this.isClosed) return;
-      await this.#more();
-    }
-  }
-
   /** Reads exactly this many bytes; undefined when the other end has closed. */
   async take(count: number): Promise<Buffer | undefined> {
-    while (this.size < count && !this.isClosed) await this.#more();
-    if (this.size < count) return undefined;
-    const taken = Buffer.from(this.buffer.subarray(0, count));
-    this.#drop(count);
-    return taken;
+    return (await this.wait(() => this.size >= count)) === 'ready' ? this.shift(count) : undefined;
   }
 
   /** Reads the initial message of an election connection. */
@@ -217,10 +147,6 @@ export class PeerWire {
       const received = await this.receive();
       if (received === undefined || received.type === type) return received;
     }
-  }
-
-  end() {
-    this.socket.destroy();
   }
 }
 

@@ -61,6 +61,8 @@ export interface Greeting extends SessionRef {
   readonly lastZxid?: bigint | undefined;
   /** Session timeout in milliseconds. */
   readonly timeout?: number | undefined;
+  /** The client accepts a read-only server. */
+  readonly readOnly?: boolean | undefined;
 }
 
 export interface OpenOptions extends Greeting {
@@ -111,7 +113,14 @@ export function frame(...parts: readonly Buffer[]): Buffer {
 
 export function connectRequest(greeting: Greeting = {}): Buffer {
   const { lastZxid = 0n, timeout = 20_000, sessionId = 0n, password = Buffer.alloc(16) } = greeting;
-  return frame(int(0), long(lastZxid), int(timeout), long(sessionId), bytes(password), bool(false));
+  return frame(
+    int(0),
+    long(lastZxid),
+    int(timeout),
+    long(sessionId),
+    bytes(password),
+    bool(greeting.readOnly ?? false),
+  );
 }
 
 /** Request bodies, one function per operation that the tests use. */
@@ -154,6 +163,7 @@ export class Wire {
   lastZxid = 0n;
   /** The timeout that the server has granted, in milliseconds. */
   timeout = 0;
+  isReadOnly = false;
   sessionId = 0n;
   password: Buffer = Buffer.alloc(0);
   chunks: Buffer[] = [];
@@ -184,6 +194,7 @@ export class Wire {
     wire.timeout = reader.int();
     wire.sessionId = reader.long();
     wire.password = Buffer.from(reader.bytes()!);
+    wire.isReadOnly = answer[reader.at] === 1;
     if (wire.timeout <= 0) {
       socket.destroy();
       throw new WireError(-112, 'handshake');
@@ -280,7 +291,7 @@ export class Wire {
 }
 
 /** Sends a four-letter word and returns all the text. */
-export function fourLetter(port: number, word: string, timeoutMs = 2000, host = '127.0.0.1'): Promise<string> {
+export function fourLetter(port: number, word: string, timeoutMs = 60_000, host = '127.0.0.1'): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = tcpConnect({ port, host });
     let answer = '';

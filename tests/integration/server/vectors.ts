@@ -2,7 +2,13 @@
 // A step opens or uses a connection, sends bytes, and names every frame that must come back, or the close, or silence.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Mismatch, Wire } from './vector-wire.ts';
+import { ByteStream } from '../../harness/wire/stream.ts';
+import type { NoBytes } from '../../harness/wire/stream.ts';
+
+/** The server sent unexpected bytes. */
+class Mismatch extends Error {}
+
+const frameBytesMax = 64 << 20;
 
 type VectorKind = 'str' | 'acl' | 'clientinfo';
 
@@ -180,7 +186,7 @@ class ScenarioRun {
   readonly #host: string;
   readonly #port: number;
   readonly #profile: ReplayOptions['profile'];
-  readonly #wires = new Map<string, Wire>();
+  readonly #wires = new Map<string, ByteStream>();
   readonly #variables = new Map<string, Buffer>();
 
   constructor(host: string, port: number, profile: ReplayOptions['profile']) {
@@ -201,13 +207,13 @@ class ScenarioRun {
         }
       }
       for (const [name, wire] of this.#wires) {
-        if (wire.buffered.length > 0) {
-          return `connection ${name}: unexpected bytes at the end: ${wire.buffered.toString('hex')}`;
+        if (wire.size > 0) {
+          return `connection ${name}: unexpected bytes at the end: ${wire.buffer.toString('hex')}`;
         }
       }
       return undefined;
     } finally {
-      for (const wire of this.#wires.values()) wire.close();
+      for (const wire of this.#wires.values()) wire.end();
     }
   }
 
@@ -220,7 +226,7 @@ class ScenarioRun {
     if (step.expectTextRegex !== undefined) {
       await readText(wire, step.expectTextRegex, timeoutMs);
       this.#wires.delete(step.conn);
-      return wire.close();
+      return wire.end();
     }
     const variant = await this.#readFrames(wire, this.#variants(step), timeoutMs);
     for (const [name, value] of variant.captured) {
@@ -230,17 +236,17 @@ class ScenarioRun {
     if (variant.silentMs > 0) await expectSilence(wire, variant.silentMs);
     if (step.clientCloses === true) {
       this.#wires.delete(step.conn);
-      wire.close();
+      wire.end();
     }
   }
 
   /** The step's connection; null when the server refused it and that was to be expected. */
-  async #wireOf(step: Step): Promise<Wire | null> {
+  async #wireOf(step: Step): Promise<ByteStream | null> {
     if (step.open === true) {
-      this.#wires.get(step.conn)?.close();
+      this.#wires.get(step.conn)?.end();
       this.#wires.delete(step.conn);
       try {
-        this.#wires.set(step.conn, await Wire.open(this.#host, this.#port));
+        this.#wires.set(step.conn, await ByteStream.open(this.#port, this.#host));
       } catch (error) {
         const reset = error instanceof Error && 'code' in error && error.code === 'ECONNRESET';
         if (reset && step.closes === true && (step.expectHex ?? '') === '') return null;
@@ -252,17 +258,17 @@ class ScenarioRun {
     return wire;
   }
 
-  #send(wire: Wire, step: Step, hex: string): void {
+  #send(wire: ByteStream, step: Step, hex: string): void {
     const bytes = Buffer.from(hex, 'hex');
     for (const [offset, length, name] of step.patch ?? []) {
       const value = this.#variables.get(name);
       if (value?.length !== length) throw new Mismatch(`the variable ${name} was not captured`);
       value.copy(bytes, offset);
     }
-    if (wire.ended && step.closes !== true) {
+    if (wire.isClosed && step.closes !== true) {
       throw new Mismatch('the server closed the connection before the request');
     }
-    wire.send(bytes);
+    void wire.send(bytes);
   }
 
   #variants(step: Step): Variant[] {
@@ -272,12 +278,12 @@ class ScenarioRun {
   }
 
   /** Reads frames until one variant is complete; variants drop out as frames contradict them. */
-  async #readFrames(wire: Wire, variants: readonly Variant[], timeoutMs: number): Promise<Variant> {
+  async #readFrames(wire: ByteStream, variants: readonly Variant[], timeoutMs: number): Promise<Variant> {
     let live = [...variants];
     for (let index = 0; ; index++) {
       const done = live.filter(({ frames }) => frames.length === index);
       if (live.every(({ frames }) => frames.length <= index)) return done[0] ?? live[0];
-      const got = await wire.frame(done.length > 0 ? Math.min(timeoutMs, extraFrameMs) : timeoutMs);
+      const got = await readFrame(wire, done.length > 0 ? Math.min(timeoutMs, extraFrameMs) : timeoutMs);
       if (typeof got === 'string') {
         if (done.length > 0) return done[0];
         throw new Mismatch(`frame ${index}: ${got === 'timeout' ? 'timed out' : 'connection closed instead'}`);
@@ -304,9 +310,9 @@ class ScenarioRun {
   }
 }
 
-async function readText(wire: Wire, pattern: string, timeoutMs: number): Promise<void> {
-  const outcome = await wire.until(() => false, timeoutMs);
-  const text = wire.buffered.toString('utf8');
+async function readText(wire: ByteStream, pattern: string, timeoutMs: number): Promise<void> {
+  const outcome = await wire.wait(() => false, timeoutMs);
+  const text = wire.buffer.toString('utf8');
   if (outcome === 'timeout') throw new Mismatch(`no close after the text answer; got ${JSON.stringify(text)}`);
   if (!matchesFromStart(pattern, text)) throw new Mismatch(`text ${JSON.stringify(text)} does not match ${pattern}`);
 }
@@ -318,13 +324,24 @@ function matchesFromStart(pattern: string, text: string): boolean {
   return new RegExp(body.replace(/\\A/g, '^').replace(/\\Z/g, '$'), `y${inline?.[1] ?? ''}`).test(text);
 }
 
-async function expectClose(wire: Wire, timeoutMs: number): Promise<void> {
-  const outcome = await wire.until(() => wire.buffered.length > 0, timeoutMs);
-  if (outcome === 'timeout') throw new Mismatch('the server should have closed the connection');
-  if (outcome === 'ready') throw new Mismatch(`unexpected bytes before the close: ${wire.buffered.toString('hex')}`);
+/** The next frame with its length prefix. */
+async function readFrame(wire: ByteStream, timeoutMs: number): Promise<Buffer | NoBytes> {
+  const frameBytes = (): number => {
+    const length = wire.buffer.readInt32BE(0);
+    if (length < 0 || length > frameBytesMax) throw new Mismatch(`frame with length ${length}`);
+    return 4 + length;
+  };
+  const outcome = await wire.wait(() => wire.size >= 4 && wire.size >= frameBytes(), timeoutMs);
+  return outcome === 'ready' ? wire.shift(frameBytes()) : outcome;
 }
 
-async function expectSilence(wire: Wire, silentMs: number): Promise<void> {
-  const outcome = await wire.until(() => wire.buffered.length > 0, silentMs);
+async function expectClose(wire: ByteStream, timeoutMs: number): Promise<void> {
+  const outcome = await wire.wait(() => wire.size > 0, timeoutMs);
+  if (outcome === 'timeout') throw new Mismatch('the server should have closed the connection');
+  if (outcome === 'ready') throw new Mismatch(`unexpected bytes before the close: ${wire.buffer.toString('hex')}`);
+}
+
+async function expectSilence(wire: ByteStream, silentMs: number): Promise<void> {
+  const outcome = await wire.wait(() => wire.size > 0, silentMs);
   if (outcome !== 'timeout') throw new Mismatch('bytes or a close arrived where silence was expected');
 }
