@@ -40,8 +40,8 @@ jobs:
         part: ${{ fromJSON(needs.plan.outputs.parts) }}
         node: [24]
         include:
-          - { part: unit smoke integration, node: 22 }
-          - { part: unit smoke integration, node: 20 }
+          - { part: main tests, node: 22 }
+          - { part: main tests, node: 20 }
     # Root, because the tests install packages and create network namespaces.
     container:
       image: node:${{ matrix.node }}-bookworm
@@ -55,8 +55,11 @@ jobs:
       - uses: actions/setup-go@v6
         with: { go-version: '1.26', cache: false }
       - uses: mamba-org/setup-micromamba@v2
-      # The full tier always runs on the Node that the executable ships.
-      - run: .ci/run ${{ matrix.node == 24 && env.FULL || '' }} ${{ matrix.part }}
+      - run: .ci/run ${{ env.FULL }} --exact ${{ matrix.part }}
+        if: matrix.node == 24
+      # `.ci/run` would switch to the Node that the executable ships.
+      - run: npm test -- packages/ tests/smoke/ tests/integration/
+        if: matrix.node != 24
       - uses: actions/upload-artifact@v4
         if: matrix.part == 'coverage'
         with:

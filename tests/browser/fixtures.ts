@@ -6,7 +6,7 @@ import type { Client } from '@corral/client';
 import type { Browser, BrowserContext, BrowserContextOptions } from 'playwright-core';
 import { afterAll, afterEach, test as base, expect } from 'vitest';
 import { launch } from '../harness/chromium.ts';
-import { Server, slowDisk } from '../harness/server.ts';
+import { Server } from '../harness/server.ts';
 import type { Settings } from '../harness/server.ts';
 import { Tab } from './tab.ts';
 
@@ -31,7 +31,7 @@ let context: BrowserContext | undefined;
 
 /** Starts a server whose console may write, and a client. Both end with the file. */
 export async function start(settings: Settings = {}): Promise<Running> {
-  const server = await Server.start({ settings: { ...slowDisk, 'console.mode': 'write', ...settings } });
+  const server = await Server.start({ settings: { 'console.mode': 'write', ...settings } });
   const started = { server, zk: await connect(server.connectString, { sessionTimeout: 600_000 }) };
   running.push(started);
   return started;

@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Ensemble } from '../harness/ensemble.ts';
 import { startEnsemble } from '../harness/fixtures.ts';
-import { sized } from '../harness/tier.ts';
+import { sampled, sized } from '../harness/tier.ts';
 import { until } from '../harness/wait.ts';
 import { Workload, endpointsOf } from '../harness/workload/workload.ts';
 
@@ -26,11 +26,13 @@ async function epochOf(ensemble: Ensemble): Promise<bigint> {
   return BigInt(zxid) >> 32n;
 }
 
-test.each([
-  { cause: 'the admin command', settings: {}, trigger: handOver },
-  { cause: 'a zxid rollover', settings: { 'leader.epochTxnsMax': 1000 }, trigger: undefined },
-])(`${times} handovers by $cause`, async ({ cause, settings, trigger }) => {
-  const ensemble = await startEnsemble(3, { settings: { tickTime: 2000, initLimit: 10, syncLimit: 5, ...settings } });
+test.each(
+  sampled([
+    { cause: 'the admin command', settings: {}, trigger: handOver },
+    { cause: 'a zxid rollover', settings: { 'leader.epochTxnsMax': 1000 }, trigger: undefined },
+  ]),
+)(`${times} handovers by $cause`, async ({ cause, settings, trigger }) => {
+  const ensemble = await startEnsemble(3, { settings });
   const workload = new Workload(endpointsOf(ensemble.members), { clients: 3, rate: 100, idle, sessionMs: 20_000 });
   onTestFinished(() => workload.close());
   await workload.start();

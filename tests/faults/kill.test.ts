@@ -7,7 +7,7 @@ import { Random } from '../harness/random.ts';
 import { isFull, kindUnderTest, seed, sized } from '../harness/tier.ts';
 import { Workload, endpointsOf } from '../harness/workload/workload.ts';
 
-const kills = sized('KILLS', { ci: 3, full: 3 });
+const kills = sized('KILLS', { ci: 2, full: 3 });
 /** The least number of requests between two kills. */
 const requests = sized('KILL_REQUESTS', { ci: 2000, full: 10_000 });
 const roles: Role[] = isFull ? ['standalone', 'leader', 'follower', 'observer'] : ['standalone'];

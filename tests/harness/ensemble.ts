@@ -31,7 +31,7 @@ export class Ensemble {
     const { observersFrom = Infinity, portInLine, dir = mkdtempSync(join(tmpdir(), 'corral-ensemble-')) } = options;
     const kinds = typeof wanted === 'number' ? Array<string>(wanted).fill(options.kind ?? 'corral') : wanted;
     const clientPort = portInLine && { clientPort: undefined, clientPortAddress: undefined };
-    const settings = { initLimit: 20, syncLimit: 8, preAllocSize: 512, ...clientPort, ...options.settings };
+    const settings = { preAllocSize: 512, ...clientPort, ...options.settings };
     const members = await Promise.all(
       kinds.map((kind, at) => Server.prepare({ ...options, kind, settings, dir: join(dir, `${at + 1}`) })),
     );

@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
 import { Ensemble } from './ensemble.ts';
 import type { EnsembleOptions, Members } from './ensemble.ts';
 import { messageOf } from './errors.ts';
-import { Server, slowDisk } from './server.ts';
+import { Server } from './server.ts';
 import type { ServerOptions } from './server.ts';
 
 function closeAfterTest<T extends Server | Ensemble>(resource: T): T {
@@ -19,7 +19,7 @@ export const prepareServer = async (options?: ServerOptions): Promise<Server> =>
   closeAfterTest(await Server.prepare(options));
 
 export async function startServer(options?: ServerOptions): Promise<Server> {
-  const server = await prepareServer({ ...options, settings: { ...slowDisk, ...options?.settings } });
+  const server = await prepareServer(options);
   await server.start();
   return server;
 }

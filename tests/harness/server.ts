@@ -39,8 +39,11 @@ export interface Usage {
 /** Settings that count only as system properties. */
 const jvmOnly = /^(znode\.container\.|jute\.|java\.)/;
 
+/** The timeouts of `corral init` and the chart. No test stretches them, or it could not see a false alarm. */
+export const shippedTimeouts = { tickTime: 2000, initLimit: 10, syncLimit: 5 };
+
 export const defaultSettings: Settings = {
-  tickTime: 500,
+  ...shippedTimeouts,
   minSessionTimeout: 1000,
   maxSessionTimeout: 40000,
   maxClientCnxns: 0,
@@ -49,9 +52,6 @@ export const defaultSettings: Settings = {
   preAllocSize: 1024,
   'znode.container.checkIntervalMs': 1000,
 };
-
-/** A standalone server refuses clients once a log write has taken syncLimit, by default 5 ticks. */
-export const slowDisk = { syncLimit: 240 };
 
 /** For tests that list nodes: the sweep would remove an empty container at any moment. */
 export const noContainerSweep = { 'znode.container.checkIntervalMs': 86_400_000 };

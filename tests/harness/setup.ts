@@ -2,7 +2,11 @@
 
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
+import { configureGlobal } from 'fast-check';
 import { afterAll, expect, vi } from 'vitest';
+import { seed } from './tier.ts';
+
+configureGlobal({ seed });
 
 /** These tests describe the files of a Linux machine in memory, so they use its paths on Windows too. */
 const linuxFiles = [

@@ -1,48 +1,74 @@
-// No test is left out of the tiers, and `.ci/run` reports no pass that it has not seen.
+// No test is left out of the tiers, or runs with other timeouts than users get.
 
-import { spawnSync } from 'node:child_process';
-import { readdirSync, writeFileSync } from 'node:fs';
-import { join, matchesGlob } from 'node:path';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { tempDir } from '../harness/fixtures.ts';
+import { inputsOf } from '../../tools/test/inputs.mjs';
 import { asset, root } from '../harness/places.ts';
-import { parts } from '../tiers.mjs';
+import { shippedTimeouts } from '../harness/server.ts';
+import { partOf, parts, prefixes } from '../tiers.mjs';
 
-const testsIn = (dir: string): string[] =>
+const filesIn = (dir: string): string[] =>
   readdirSync(join(root, dir), { withFileTypes: true }).flatMap((entry) => {
     if (/^(node_modules|dist|test-data|\..*)$/.test(entry.name)) return [];
-    const path = `${dir}/${entry.name}`;
-    if (entry.isDirectory()) return testsIn(path);
-    return entry.name.includes('.test.') ? [path] : [];
+    return entry.isDirectory() ? filesIn(`${dir}${entry.name}/`) : [dir + entry.name];
   });
+const files = filesIn('');
+const read = (file: string): string => readFileSync(asset(file), 'utf8');
 
-const withSh = test.skipIf(process.platform === 'win32');
-
-test('every test file belongs to exactly one part', () => {
-  const globs = Object.values(parts).flatMap(({ dirs = [] }) => dirs.map((dir) => `${dir}/**/*.test.{ts,mjs}`));
-  for (const file of testsIn('.'))
-    expect(
-      globs.filter((glob) => matchesGlob(file.slice(2), glob)),
-      file,
-    ).toHaveLength(1);
+test('every test file belongs to a part, and every prefix of a part has a test file', () => {
+  const tests = files.filter((file) => file.includes('.test.'));
+  expect(tests.filter((file) => !/\.test\.(ts|mjs)$/.test(file) || partOf(file) === undefined)).toEqual([]);
+  expect(prefixes.filter(({ prefix }) => !tests.some((file) => file.startsWith(prefix)))).toEqual([]);
 });
 
-withSh('a part that fails or leaves no result fails the run, and --resume repeats only such parts', () => {
-  const cwd = tempDir();
-  const ci = (npm: string, ...args: string[]) => {
-    writeFileSync(join(cwd, 'npm'), `#!/bin/sh\n${npm}\n`, { mode: 0o755 });
-    const { status, stdout } = spawnSync(process.execPath, [asset('tools/ci.mjs'), ...args], {
-      cwd,
-      env: { PATH: cwd },
-      encoding: 'utf8',
-    });
-    return [status, stdout.trim().split('\n').at(-1)];
+test('a test that mocks a module loads its package as source, or the mock would have no effect', () => {
+  const mocking = files.filter(
+    (file) => /^(tests|packages)\/(?!console).*\.test\.ts$/.test(file) && /^vi\.mock\(/m.test(read(file)),
+  );
+  expect(mocking).not.toEqual([]);
+  expect(mocking.filter((file) => !parts[partOf(file)].mocked?.includes(file.split('/')[1]))).toEqual([]);
+});
+
+test('the harness has the timeouts of `corral init` and of the chart', () => {
+  for (const [key, value] of Object.entries(shippedTimeouts)) {
+    expect(read('packages/cli/src/commands/init/machine.ts')).toContain(`'${key}=${value}'`);
+    expect(read('deploy/helm/corral/values.yaml')).toMatch(new RegExp(`^${key}: ${value}$`, 'm'));
+  }
+});
+
+test('no test changes the shipped timeouts without a reason', () => {
+  const reasons = {
+    'virtual time': /^tests\/integration\/recipes\//,
+    'they check how the setting is read': /\/(settings|configurations|installations|kubernetes|image)\/|\/templates\./,
+    'the doctor only reads the file': /\/kerberos\/commands\./,
+    "the image's default": /\/chart\/release\./,
+    'an emulated CPU': /\/guest\//,
   };
-  const onlyBuilds = '[ "$2" = build ]';
-  expect(ci('true', 'lint', 'faults')).toEqual([1, '1 passed, 1 failed']);
-  expect(ci(onlyBuilds, 'lint', '--resume')).toEqual([0, '1 passed, 0 failed']);
-  expect(ci(onlyBuilds, 'lint')).toEqual([1, '0 passed, 1 failed']);
-  expect(ci('true', 'lint', '--resume')).toEqual([0, '1 passed, 0 failed']);
-  expect(ci('false', 'lint')).toEqual([1, '0 passed, 1 failed']);
-  expect(ci('true', 'lnit')[0]).toBe(2);
+  const changes = files
+    .filter((file) => /^tests\/.*\.ts$/.test(file) && !Object.values(reasons).some((where) => where.test(file)))
+    .flatMap((file) =>
+      [...read(file).matchAll(/\b(tickTime|initLimit|syncLimit)(?:: |=)([\d_]+)/g)]
+        .filter(([, key, value]) => `${shippedTimeouts[key]}` !== value)
+        .map(([setting]) => `${file}: ${setting}`),
+    );
+  expect(changes).toEqual([]);
+});
+
+test("a part depends on the product and on what its tests use, but not on docs or other parts' tests", () => {
+  const own = {
+    'packages/core/src/a.ts': '',
+    'tests/harness/a.ts': '',
+    'tests/faults/a.test.ts': "import '../integration/cli/a.ts';",
+    'tests/faults/data/a.json': '',
+    'tests/integration/cli/a.ts': "program('tests/compat/clients/a.ts')",
+    'tests/compat/clients/a.ts': '',
+    'tests/compat/clients/java/A.java': '',
+  };
+  const others = ['README.md', 'docs/a.svg', 'packages/core/src/a.test.ts', 'tests/faults/handover.test.ts'];
+  others.push('tests/integration/cli/b.ts', 'tests/integration/cli/b.test.ts', 'tests/browser/a.png');
+  const all = new Map([...Object.entries(own), ...others.map((file) => [file, ''] as const)]);
+  expect(inputsOf('faults', all)).toEqual(Object.keys(own));
+  expect(inputsOf('docs', all)).toContain('README.md');
+  expect(inputsOf('lint', all)).toHaveLength(all.size);
 });

@@ -20,7 +20,7 @@ test('a server serves the command line and the console, and keeps a write across
 });
 
 test('three servers keep a write and a lock when the leader is killed, and it catches up', async () => {
-  const ensemble = await startEnsemble(3, { settings: { syncLimit: 120 } });
+  const ensemble = await startEnsemble(3);
   const leader = await ensemble.whole();
   const zk = await connect(ensemble.connectString, { sessionTimeout: 40_000 });
   onTestFinished(() => zk.close());

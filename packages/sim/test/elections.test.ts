@@ -5,8 +5,7 @@ import { memberOf } from '../src/cluster/cluster.ts';
 import { ElectionCluster } from './election-cluster.ts';
 import type { Options } from './election-cluster.ts';
 import { RawClient } from './raw-client.ts';
-
-const isFull = process.env.TIER === 'full';
+import { isFull } from '../../../tests/harness/tier.ts';
 
 function started(voters: number, options?: Options): ElectionCluster {
   const cluster = new ElectionCluster(voters, options);

@@ -74,7 +74,6 @@ test('an operator finds a provider, edits a value, restores a subtree and sees a
   for (const [at, member] of members.entries())
     member.settings = {
       ...member.settings,
-      tickTime: 6000,
       maxSessionTimeout: 120_000,
       secureClientPort: securePorts[at],
       secureClientPortAddress: '127.0.0.1',

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { asset } from '../../harness/places.ts';
 import { Random } from '../../harness/random.ts';
-import { isFull, seed, sized } from '../../harness/tier.ts';
+import { isFull, sampled, seed, sized } from '../../harness/tier.ts';
 import { apacheVerdicts, compare } from './compare.ts';
 import { drawn, written } from './generate.ts';
 import { Installation } from './installation.ts';
@@ -14,7 +14,9 @@ import { refusals, sample, variations } from './variations.ts';
 
 const random = new Random(isFull ? seed : 1);
 const mixtures = Array.from({ length: sized('CONFIGURATIONS', { ci: 0, full: 100 }) }, () => drawn(random));
-const configurations = [...sample, ...(isFull ? variations : []), ...mixtures].map((one) => written(one, random));
+const configurations = [...sampled(sample, 2), ...(isFull ? variations : []), ...mixtures].map((one) =>
+  written(one, random),
+);
 const files = mkdtempSync(join(tmpdir(), 'corral-stores-'));
 
 beforeAll(async () => {

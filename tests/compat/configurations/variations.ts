@@ -38,7 +38,7 @@ const members = (form: string): string =>
   ['1', '2'].map((id) => `!server.${id} & server.${id}=${form.replaceAll('#', id)}`).join(' & ');
 
 const plain =
-  'tickTime=2000 & initLimit=30 & syncLimit=30 & clientPort=<client> & clientPortAddress=127.0.0.1 & preAllocSize=64 & ' +
+  'tickTime=2000 & initLimit=10 & syncLimit=5 & clientPort=<client> & clientPortAddress=127.0.0.1 & preAllocSize=64 & ' +
   'admin.enableServer=false & admin.serverAddress=127.0.0.1 & admin.serverPort=<admin>';
 const ensemble = `${plain} & ${members('127.0.0.1:<#>')}`;
 const byName = members('localhost:<#>');
@@ -211,7 +211,7 @@ export const variations = Object.entries(table).flatMap(([base, groups]) =>
   Object.entries(groups).flatMap(([expected, texts]) => texts.map((text) => ({ base, text, expected }) as Variation)),
 );
 
-/** The sample of `.ci/run`. */
+/** Several variations at once. `.ci/run` takes the first two. */
 export const sample: readonly Variation[] = [
   { base: 'sasl', expected: 'same', text: `${jaas}=file:{quoted.jaas} & digest.enabled=no & sslQuorum=true` },
   { base: 'tls', expected: 'same', text: `${tlsOnly} & ${keys('with-cross.pem')} & ${trusts('mixed.p12')}` },

@@ -47,7 +47,7 @@ export const otherKind = (kind: string): string => (kind === 'corral' ? newestAp
 /** A leader of this kind with two followers of the other. */
 export async function startMixed(leader: string): Promise<Ensemble> {
   const other = otherKind(leader);
-  const ensemble = await prepareEnsemble([other, other, leader], { settings: { ...settings, tickTime: 1000 } });
+  const ensemble = await prepareEnsemble([other, other, leader], { settings });
   for (const member of ensemble.members) {
     member.isNew();
     member.credential = superCredential;

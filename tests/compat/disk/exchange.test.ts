@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startServer, step } from '../../harness/fixtures.ts';
-import { kindUnderTest } from '../../harness/tier.ts';
+import { kindUnderTest, sampled } from '../../harness/tier.ts';
 import { compareTrees, readTree } from '../../harness/tree.ts';
 import { until } from '../../harness/wait.ts';
 import { Wire, body, op } from '../../harness/wire/wire.ts';
@@ -21,10 +21,12 @@ const settings = {
   'znode.container.checkIntervalMs': 600_000,
 };
 
-test.each([
-  [kindUnderTest, 'apache'],
-  ['apache', kindUnderTest],
-])('%s writes, %s reads, and back', async (writer, reader) => {
+test.each(
+  sampled([
+    [kindUnderTest, 'apache'],
+    ['apache', kindUnderTest],
+  ]),
+)('%s writes, %s reads, and back', async (writer, reader) => {
   const server = await startServer({ kind: writer, settings });
   server.credential = 'ann:secret';
   const session = await fill(server.port);

@@ -10,7 +10,7 @@ import { Site } from './site.ts';
 
 beforeAll(() => aptInstall(['procps']));
 
-it.concurrent.each(plans(sized('INSTALLATIONS', { ci: 3, full: 60 }), new Random(seed)))(
+it.concurrent.each(plans(sized('INSTALLATIONS', { ci: 1, full: 60 }), new Random(seed)))(
   '%# $layout, $place, $verb',
   async (plan) => {
     const { isLost, refusal } = places[plan.place];

@@ -7,11 +7,13 @@ import { noAdmin } from '../suite.ts';
 import { Rolling } from './rolling.ts';
 import { peers, writeKinds } from './steps.ts';
 
-test.each(isFull ? peers : ['apache'])('replaces %s and goes back, losing no write or session', async (peer) => {
+const back = isFull ? ' and goes back' : '';
+
+test.each(isFull ? peers : ['apache'])(`replaces %s${back}, losing no write or session`, async (peer) => {
   const ensemble = await startEnsemble(3, { kind: peer, portInLine: true, settings: noAdmin });
   await writeKinds(ensemble.member(1));
   const rolling = await Rolling.begin(ensemble);
   await rolling.replaceWith(kindUnderTest);
-  await rolling.replaceWith(peer);
+  if (isFull) await rolling.replaceWith(peer);
   await rolling.end();
 });

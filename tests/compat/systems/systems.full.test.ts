@@ -14,7 +14,6 @@ import { Cluster, systems } from './systems.ts';
 
 const settings = {
   ...noAdmin,
-  tickTime: 2000,
   maxSessionTimeout: 120_000,
   '4lw.commands.whitelist': 'srvr,mntr,conf,ruok',
   'DigestAuthenticationProvider.superDigest': superDigest,

@@ -9,7 +9,7 @@ import type { Server } from '../../harness/server.ts';
 import { eventually } from '../../harness/wait.ts';
 import type { Network } from './network.ts';
 
-const settings = { maxSessionTimeout: 300_000, initLimit: 10, syncLimit: 4, preAllocSize: 256 };
+const settings = { maxSessionTimeout: 300_000, preAllocSize: 256 };
 const diskSize = 'size=4g';
 
 export class Cluster extends Ensemble {

@@ -15,6 +15,8 @@ interface Strike {
 interface Kind {
   /** Whether the fault breaks the quorum, so that nothing commits until it is undone. */
   readonly outage?: boolean;
+  /** Whether only a timeout reveals the fault. */
+  readonly isSilent?: boolean;
   /** Duration of the fault; random by default. */
   readonly holdMs?: number;
   readonly strike: (cluster: Cluster, random: Random) => Promise<Strike>;
@@ -48,6 +50,7 @@ const killed = (who: Choose, how: NodeJS.Signals = 'SIGKILL'): Kind => ({
 const restarted = (who: Choose): Kind => ({ ...killed(who, 'SIGTERM'), holdMs: 0 });
 
 const frozen = (who: Choose): Kind => ({
+  isSilent: true,
   async strike(cluster, random) {
     const victim = await who(cluster, random);
     await victim.freeze();
@@ -56,6 +59,7 @@ const frozen = (who: Choose): Kind => ({
 });
 
 const parted = (choose: ChooseSome, cut: Cut): Kind => ({
+  isSilent: true,
   async strike(cluster, random) {
     const victims = await choose(cluster, random);
     const others = cluster.members.filter((member) => !victims.includes(member));
@@ -108,6 +112,7 @@ export const kinds: Readonly<Record<string, Kind>> = {
   'follower cannot send': parted(alone(followerOf), mute),
   'follower cannot receive': parted(alone(followerOf), deaf),
   'all cut off': {
+    isSilent: true,
     outage: true,
     async strike({ members, network }) {
       for (const [at, { sid }] of members.entries()) await network.part([sid], ids(members.slice(at + 1)));
@@ -115,6 +120,7 @@ export const kinds: Readonly<Record<string, Kind>> = {
     },
   },
   bridge: {
+    isSilent: true,
     async strike(cluster, random) {
       const [middle, ...rest] = shuffle(random, cluster.members);
       const [left, right] = [rest.slice(0, rest.length / 2), rest.slice(rest.length / 2)];
@@ -123,7 +129,7 @@ export const kinds: Readonly<Record<string, Kind>> = {
     },
   },
   'quorum port of the leader blocked': {
-    holdMs: 5000,
+    holdMs: 20_000,
     async strike(cluster) {
       const leader = await cluster.leader();
       return { victims: [leader], undo: await cluster.network.blockPort(leader.sid, 2888) };

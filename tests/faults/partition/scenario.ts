@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Random } from '../../harness/random.ts';
-import { kindUnderTest, seed, sized } from '../../harness/tier.ts';
+import { isFull, kindUnderTest, seed, sized } from '../../harness/tier.ts';
 import { sameTree } from '../../harness/tree.ts';
 import { heavyClients } from '../../harness/workload/heavy.ts';
 import { Probes } from '../../harness/workload/probes.ts';
@@ -13,8 +13,9 @@ import { startKazoo } from './kazoo.ts';
 import { kinds, shuffle } from './kinds.ts';
 import { Network } from './network.ts';
 
-const names = process.env.FAULT_KINDS?.split(',') ?? Object.keys(kinds);
-const faults = sized('FAULTS', { ci: 3, full: Object.keys(kinds).length });
+const sample = ['leader cut off', 'kill -9 all'];
+const names = process.env.FAULT_KINDS?.split(',') ?? (isFull ? Object.keys(kinds) : sample);
+const faults = sized('FAULTS', { ci: names.length, full: names.length });
 /** Switches the heavy clients on, with this many ephemeral nodes in a session. */
 const ephemerals = sized('FAULT_HEAVY', { ci: 0, full: 0 });
 const random = new Random(seed);
@@ -31,7 +32,10 @@ const workload = new Workload(endpoints, {
 });
 
 async function inject(name: string, probes: Probes): Promise<void> {
-  const { strike, outage, holdMs = 1000 + random.below(4000) } = kinds[name];
+  const { strike, outage, isSilent } = kinds[name];
+  // Most silent faults outlast syncLimit and a tick, so that the servers must notice them.
+  const unnoticedMs = isSilent && (!isFull || random.chance(0.75)) ? 12_000 : 0;
+  const { holdMs = unnoticedMs + 1000 + random.below(isFull ? 4000 : 1000) } = kinds[name];
   await cluster.whole();
   const { victims, undo } = await strike(cluster, random);
   console.log(`${name}: server ${victims.map(({ sid }) => sid).join()} for ${holdMs} ms`);

@@ -29,7 +29,7 @@ const completed = (log: readonly Attempt[]): number[] =>
   log.flatMap(({ value, isDone }) => (isDone ? [value] : [])).sort((a, b) => a - b);
 
 async function setUp() {
-  const server = await startServer({ settings: { tickTime: 1000 } });
+  const server = await startServer();
   const zk = await connect(server.connectString);
   onTestFinished(() => zk.close());
   const dir = tempDir();

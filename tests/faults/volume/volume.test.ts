@@ -7,9 +7,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../../harness/wait.ts';
 import { Scene } from '../../integration/cli/backups.ts';
+import { isFull, sampled } from '../../harness/tier.ts';
 
 const mib = 2 ** 20;
 const value = randomBytes(mib / 8);
+const size = isFull ? 64 : 32;
 const noPurge = { 'autopurge.purgeInterval': 0 };
 
 class SmallServer extends Scene {
@@ -47,14 +49,17 @@ class SmallServer extends Scene {
   }
 }
 
-it.each([{}, { 'autopurge.snapRetainCount': 10 }])('takes three times its volume in writes with %j', async (given) => {
-  const scene = new SmallServer({ data: 64 });
-  await scene.start(given);
-  await scene.write(192);
-  expect(scene.names(/^snapshot/).length).toBeGreaterThanOrEqual(given['autopurge.snapRetainCount'] ?? 3);
-});
+it.each(sampled([{}, { 'autopurge.snapRetainCount': 10 }]))(
+  'takes three times its volume in writes with %j',
+  async (given) => {
+    const scene = new SmallServer({ data: size });
+    await scene.start(given);
+    await scene.write(3 * size);
+    expect(scene.names(/^snapshot/).length).toBeGreaterThanOrEqual(given['autopurge.snapRetainCount'] ?? 3);
+  },
+);
 
-it('keeps a small log volume from filling', async () => {
+it.runIf(isFull)('keeps a small log volume from filling', async () => {
   const scene = new SmallServer({ log: 32 });
   await scene.start({ dataLogDir: join(scene.dir, 'log') });
   await scene.write(96);

@@ -91,7 +91,7 @@ test.each(isFull ? variants : variants.slice(0, 2))('$count frames: $name', asyn
     const goal = sum('frames') + wanted;
     await Promise.all(attackers.map((attacker) => attacker.run(() => sum('frames') >= goal || !server.running)));
     // Their sessions expire.
-    await sleep(2500);
+    await sleep(4000);
     await bystander.check();
     await asSuper(server, reset);
   };

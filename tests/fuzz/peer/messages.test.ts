@@ -33,7 +33,7 @@ async function stallFollower(ensemble: Ensemble): Promise<void> {
     await wire.close();
   };
   await follower.freeze();
-  const stall = sleep(7000).finally(() => (isOver = true));
+  const stall = sleep(12_000).finally(() => (isOver = true));
   await Promise.all([stall, ...[0, 1, 2, 3].map((at) => write(`/large${at}`))]);
   await until(() => dropped.test(leader.logText(leaderMark)));
   follower.thaw();

@@ -15,7 +15,7 @@ export function startTarget(settings?: Settings): Promise<Ensemble> {
   expect(Object.keys(networkInterfaces()), 'needs a network namespace: npm test -- tests/fuzz/peer').toEqual(['lo']);
   return startEnsemble(3, {
     kind,
-    settings: { initLimit: 10, syncLimit: 10, 'admin.enableServer': false, ...settings },
+    settings: { 'admin.enableServer': false, ...settings },
   });
 }
 

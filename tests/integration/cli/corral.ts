@@ -8,7 +8,7 @@ import type { RunningServer } from '@corral/server';
 import { afterAll, beforeAll } from 'vitest';
 import type { Terminal } from '../../../packages/cli/src/lib/context.ts';
 import { run } from '../../../packages/cli/src/run.ts';
-import { noContainerSweep, slowDisk } from '../../harness/server.ts';
+import { noContainerSweep, shippedTimeouts } from '../../harness/server.ts';
 
 export interface Ran {
   readonly code: number;
@@ -45,8 +45,7 @@ export function corralBesideServer(settings: Parameters<typeof startServer>[0] =
     server = await startServer({
       clientPort: 0,
       dataDir,
-      tickTime: 1000,
-      ...slowDisk,
+      ...shippedTimeouts,
       ...noContainerSweep,
       ...settings,
     });

@@ -14,6 +14,7 @@ import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, quick, textAt } from '../server/members.ts';
 import { corral as program } from '../../harness/places.ts';
+import { isFull } from '../../harness/tier.ts';
 
 function runbookOf(page: string): { where: string; script: string }[] {
   const text = readFileSync(asset('docs/guide/operate', page), 'utf8');
@@ -24,7 +25,7 @@ function runbookOf(page: string): { where: string; script: string }[] {
 
 async function prepare(properties: readonly string[] = []) {
   const settings = { 'admin.enableServer': true, 'admin.rateLimiterIntervalInMS': 0, reconfigEnabled: true };
-  const ensemble = await prepareEnsemble(3, quick({ ...settings, initLimit: 80, syncLimit: 80 }, { properties }));
+  const ensemble = await prepareEnsemble(3, quick(settings, { properties }));
   const adminOf = (...members: readonly Server[]): string =>
     members.map(({ adminPort }) => `127.0.0.1:${adminPort}`).join();
   const place = join(ensemble.dir, 'backups');
@@ -74,7 +75,7 @@ it('the runbook restores an ensemble to a point in time, and a member that misse
 
   for (const member of members)
     expect([await textAt(member, '/value'), await textAt(member, '/lock')]).toEqual(['good', undefined]);
-  expect((await WireClient.open(members[0].port, client)).timeoutMs).toBe(0);
+  expect(await WireClient.resumes(members[0].port, client)).toBe(false);
   expect((await backup('verify')).err).toContain('2 chains restored in memory');
 
   const [late] = ensemble.others(await ensemble.whole());
@@ -90,7 +91,7 @@ it('the runbook restores an ensemble to a point in time, and a member that misse
   expect(await textAt(late, '/value')).toBe('good');
 });
 
-it('a write that a leader has logged but not committed is never shipped', async () => {
+it.runIf(isFull)('a write that a leader has logged but not committed is never shipped', async () => {
   const { ensemble, adminOf, backup, start } = await prepare(['readonlymode.enabled=true']);
   const leader = await start();
   const followers = ensemble.others(leader);

@@ -104,6 +104,7 @@ async function run({ language, code }: Pick<Example, 'language' | 'code'>): Prom
   const [command, args] = language === 'sh' ? ['sh', ['-eu', script]] : [process.execPath, [script]];
   const env = {
     PATH: `${join(directory, 'bin')}:${process.env['PATH'] ?? ''}`,
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
     CORRAL_CONFIG: join(directory, 'contexts.json'),
     CORRAL_SERVER: `127.0.0.1:${server!.port}`,
   };

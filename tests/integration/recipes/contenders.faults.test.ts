@@ -14,6 +14,7 @@ import { lock } from '../../../packages/recipes/src/locks/lock.ts';
 import { queue } from '../../../packages/recipes/src/queue/queue.ts';
 import { rwLock } from '../../../packages/recipes/src/locks/rw-lock.ts';
 import { semaphore } from '../../../packages/recipes/src/locks/semaphore.ts';
+import { isFull } from '../../harness/tier.ts';
 
 const sessionTimeout = 10_000;
 const contenders = 200;
@@ -89,7 +90,7 @@ const plannedFault = fc.record({
   whom: fc.nat({ max: sessions - 1 }),
 });
 const plans = fc.array(plannedFault, { minLength: 5, maxLength: 15 });
-const runs = { numRuns: 2, seed: 20260704, includeErrorInReport: true };
+const runs = { numRuns: isFull ? 2 : 1, seed: 20260704, includeErrorInReport: true };
 
 /** Runs a scenario on an ensemble under the planned faults, then checks for leaked nodes and watches. */
 async function play(

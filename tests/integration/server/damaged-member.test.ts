@@ -8,6 +8,7 @@ import { startEnsemble } from '../../harness/fixtures.ts';
 import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, failedStart, historyOf, quick, textsAt } from './members.ts';
+import { sampled } from '../../harness/tier.ts';
 
 async function write(member: Server, from: number, to: number): Promise<void> {
   const client = await clientAt(member);
@@ -77,10 +78,12 @@ it('sets the damaged files aside, has no vote, and gets everything from the othe
   expect(await texts(away, 45)).toEqual(expected(45));
 });
 
-it.each([
-  ['where that is switched off', 3, { setAsideDamage: false }],
-  ['as one of two voters, of which each is needed', 2, {}],
-])('refuses to start %s', async (_, count, settings) => {
+it.each(
+  sampled([
+    ['where that is switched off', 3, { setAsideDamage: false }],
+    ['as one of two voters, of which each is needed', 2, {}],
+  ]),
+)('refuses to start %s', async (_, count, settings) => {
   const ensemble = await startEnsemble(count, quick(settings));
   await write(await ensemble.whole(), 0, 20);
   const damaged = ensemble.members[0];

@@ -8,6 +8,7 @@ import { startEnsemble } from '../../harness/fixtures.ts';
 import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, quick, textAt } from './members.ts';
+import { isFull } from '../../harness/tier.ts';
 
 const ephemeral = 1;
 
@@ -59,7 +60,7 @@ it('a member that has lost its leader serves read-only clients and no others', a
   expect(await left.word('isro')).toBe('ro');
   await expect(clientAt(left)).rejects.toThrow(/closed/);
   const reader = await clientAt(left, { readOnly: true });
-  expect(reader.isReadOnly).toBe(true);
+  expect(reader.wire.isReadOnly).toBe(true);
   expect(await reader.text('/kept')).toBe('value');
   expect(await reader.set('/kept', 'other')).toMatchObject({ err: errorCodes.NotReadOnly });
   for (const member of gone) await member.launch();
@@ -76,7 +77,7 @@ it('an observer serves reads, writes and watches, and its failure affects no oth
   const client = await clientAt(observer);
   expect(await client.create('/seen', 'a')).toMatchObject({ err: 0 });
   expect(await client.call('getData', { path: '/seen', watch: true })).toMatchObject({ err: 0 });
-  const fired = client.nextEvent();
+  const fired = until(() => client.wire.events.at(0));
   const writer = await clientAt(three.members[0]);
   expect(await writer.set('/seen', 'b')).toMatchObject({ err: 0 });
   expect((await fired).path).toBe('/seen');
@@ -112,7 +113,7 @@ it('a local session costs no transaction, and becomes global with its first ephe
   again.socket.destroy();
 });
 
-it('a rolling restart loses no data and keeps the service available', async () => {
+it.runIf(isFull)('a rolling restart loses no data and keeps the service available', async () => {
   const three = await startEnsemble(3, quick());
   const first = await clientAt(three.members[0]);
   expect(await first.create('/n', '')).toMatchObject({ err: 0 });

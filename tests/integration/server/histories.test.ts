@@ -8,6 +8,7 @@ import { prepareServer, startEnsemble } from '../../harness/fixtures.ts';
 import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { create, failedStart, quick, textsAt } from './members.ts';
+import { sampled } from '../../harness/tier.ts';
 
 const settings = { 'fastleader.minNotificationInterval': 50 };
 
@@ -58,39 +59,44 @@ const waysAlone: Readonly<Record<string, (member: Server) => Promise<Server> | S
   'another configuration file has its data': ({ dataDir }) => prepareServer(quick({ dataDir })),
 };
 
-it.each(Object.entries(waysAlone))('a member that accepted writes alone cannot rejoin: %s', async (_, runAlone) => {
-  const ensemble = await startEnsemble(3, quick(settings));
-  const leader = await ensemble.whole();
-  const [astray, other] = ensemble.others(leader);
-  await create(leader, '/shared');
-  await astray.stop('SIGTERM');
+it.each(sampled(Object.entries(waysAlone)))(
+  'a member that accepted writes alone cannot rejoin: %s',
+  async (_, runAlone) => {
+    const ensemble = await startEnsemble(3, quick(settings));
+    const leader = await ensemble.whole();
+    const [astray, other] = ensemble.others(leader);
+    await create(leader, '/shared');
+    await astray.stop('SIGTERM');
 
-  const alone = await runAlone(astray);
-  await alone.launch();
-  await until(async () => (await alone.mode()) === 'standalone');
-  expect(alone.logText()).toContain('THIS DATA BELONGS TO AN ENSEMBLE MEMBER');
-  await create(alone, '/only-here', '/only-here-too');
-  await alone.stop('SIGTERM');
-  astray.lines = leader.lines;
+    const alone = await runAlone(astray);
+    await alone.launch();
+    await until(async () => (await alone.mode()) === 'standalone');
+    expect(alone.logText()).toContain('THIS DATA BELONGS TO AN ENSEMBLE MEMBER');
+    await create(alone, '/only-here', '/only-here-too');
+    await alone.stop('SIGTERM');
+    astray.lines = leader.lines;
 
-  await create(other, '/meanwhile');
-  await isKeptOut(astray);
-  await create(other, '/then');
-  await joinsWithNothing(astray);
-  for (const member of ensemble.members)
-    expect(await textsAt(member, '/shared', '/only-here', '/meanwhile', '/then')).toEqual([
-      '/shared',
-      undefined,
-      '/meanwhile',
-      '/then',
-    ]);
-});
+    await create(other, '/meanwhile');
+    await isKeptOut(astray);
+    await create(other, '/then');
+    await joinsWithNothing(astray);
+    for (const member of ensemble.members)
+      expect(await textsAt(member, '/shared', '/only-here', '/meanwhile', '/then')).toEqual([
+        '/shared',
+        undefined,
+        '/meanwhile',
+        '/then',
+      ]);
+  },
+);
 
-it.each([
-  ['empty', ''],
-  ['cut', 'server.1=127.0.0.1:1:2:participant;127.0.0.1:3\nserv'],
-  ['a version and nothing else', 'version=100000000\n'],
-])('a member whose list of members is %s does not serve alone', async (_, text) => {
+it.each(
+  sampled([
+    ['empty', ''],
+    ['cut', 'server.1=127.0.0.1:1:2:participant;127.0.0.1:3\nserv'],
+    ['a version and nothing else', 'version=100000000\n'],
+  ]),
+)('a member whose list of members is %s does not serve alone', async (_, text) => {
   const ensemble = await startEnsemble(3, quick(settings));
   const [one, , lost] = ensemble.members;
   await create(one, '/shared');

@@ -1,62 +1,30 @@
 // A member that has no leader: what its client port answers. The words are checked through the socket.
 
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
-import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
-import { freePorts } from '../../harness/ports.ts';
+import { startServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { prepareEnsemble } from '../../harness/fixtures.ts';
+import { until } from '../../harness/wait.ts';
+import { fourLetter } from '../../harness/wire/wire.ts';
+import { embedded } from './serving-ensemble.ts';
 import { WireClient } from './wire.ts';
 
-let dir: string;
+const settings = { '4lw.commands.whitelist': '*', 'admin.enableServer': true, 'admin.serverPort': 0 };
 let member: RunningServer;
-let other: RunningServer | undefined;
 let start: (sid: number) => Promise<RunningServer>;
 
 beforeEach(async () => {
-  dir = mkdtempSync(join(tmpdir(), 'corral-looking-'));
-  const ports = await freePorts(9);
-  const lines = [1, 2, 3].map((sid) => [
-    `server.${sid}`,
-    `127.0.0.1:${ports[3 * sid - 3]}:${ports[3 * sid - 2]};127.0.0.1:${ports[3 * sid - 1]}`,
-  ]);
+  const ensemble = await prepareEnsemble(3, { portInLine: true });
   start = async (sid) => {
-    const dataDir = join(dir, String(sid));
-    mkdirSync(dataDir);
-    for (const [name, text] of Object.entries({ myid: String(sid), initialize: '' }))
-      writeFileSync(join(dataDir, name), text);
-    return startServer({
-      dataDir,
-      tickTime: 200,
-      initLimit: 50,
-      syncLimit: 25,
-      '4lw.commands.whitelist': '*',
-      'admin.enableServer': true,
-      'admin.serverPort': 0,
-      ...(Object.fromEntries(lines) as Record<string, string>),
-    });
+    ensemble.member(sid).isNew();
+    const server = await startServer({ ...embedded(ensemble.member(sid)), ...settings });
+    onTestFinished(() => server.stop());
+    return server;
   };
   member = await start(1);
 });
 
-afterEach(async () => {
-  await Promise.all([member.stop(), other?.stop()]);
-  other = undefined;
-  rmSync(dir, { recursive: true, force: true });
-});
-
-async function ask(word: string): Promise<string> {
-  const socket = connect(member.port, '127.0.0.1');
-  let answer = '';
-  socket.on('data', (chunk: Buffer) => (answer += chunk.toString()));
-  socket.write(word);
-  await once(socket, 'close');
-  return answer;
-}
+const ask = (word: string): Promise<string> => fourLetter(member.port, word);
 
 const notServing = 'This ZooKeeper instance is not currently serving requests';
 
@@ -88,11 +56,11 @@ it('every word and every command is answered while a member looks for a leader',
 
 it('the same holds after the member loses its quorum', async () => {
   const { facts } = member.server;
-  other = await start(2);
-  while (!facts.serving().serving) await sleep(20);
+  const other = await start(2);
+  await until(() => facts.serving().serving);
   expect(await ask('srvr')).toMatch(/^Mode: (leader|follower)$/m);
   await other.stop();
-  while (facts.serving().serving) await sleep(20);
+  await until(() => !facts.serving().serving);
   await answersAsWithoutLeader();
 });
 

@@ -8,9 +8,9 @@ import { until } from '../../harness/wait.ts';
 import { WireClient } from './wire.ts';
 import type { OpenOptions } from './wire.ts';
 
-/** Short ticks and no admin server, so that members start and elect quickly. A long syncLimit outlasts a stall. */
+/** No admin server, so that members start quickly, and long sessions for a client that sends no pings. */
 export const quick = (settings: Settings = {}, more?: EnsembleOptions): EnsembleOptions => ({
-  settings: { tickTime: 250, syncLimit: 240, maxSessionTimeout: 300_000, 'admin.enableServer': false, ...settings },
+  settings: { maxSessionTimeout: 300_000, 'admin.enableServer': false, ...settings },
   ...more,
 });
 

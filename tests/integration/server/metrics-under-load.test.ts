@@ -86,9 +86,6 @@ function idleOf(role: ServingRole): Set<string> {
 
 beforeAll(async () => {
   ensemble = await TestEnsemble.start({
-    tickTime: 100,
-    initLimit: 200,
-    syncLimit: 600,
     maxSessionTimeout: 60_000,
     extendedTypesEnabled: true,
     enforceQuota: true,

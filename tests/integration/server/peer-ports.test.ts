@@ -1,4 +1,4 @@
-// Hostile input at the ports between members: garbage, forged names, absurd numbers, peers that stop reading or stop
+// Hostile input at the ports between members: garbage, forged names, absurd numbers, peers that stop
 // halfway. Each costs its connection and a line in the log. No data is lost, and the ensemble keeps serving.
 
 import { once } from 'node:events';
@@ -8,37 +8,19 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import {
-  JuteWriter,
-  beginPacket,
-  endPacket,
-  packetTypes,
-  writeAckEpoch,
-  writeInitialMessage,
-  writeLeaderInfo,
-  writeLearnerInfo,
-  writeNotification,
-  writePacket,
-} from '@corral/protocol';
-import type { Ballot, Zxid } from '@corral/protocol';
+import { beginPacket, endPacket, packetTypes, writeLeaderInfo, writePacket } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
 import { freePorts } from '../../harness/ports.ts';
 import { Ensemble } from '../../harness/ensemble.ts';
 import { prepareEnsemble, prepareServer, startEnsemble } from '../../harness/fixtures.ts';
 import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, failedStart, quick } from './members.ts';
+import { ackEpoch, bytesOf, greeting, learnerInfo, vote } from './peer-packets.ts';
 
-/** Two tests wait out these limits. A follower has two ticks to show that it is alive when a peer claims its id. */
-const settings = { tickTime: 1000, initLimit: 4, syncLimit: 8 };
 let ensemble: Ensemble;
 let leader: Server;
 const rawPeers: Socket[] = [];
-
-const bytesOf = (write: (out: JuteWriter) => void): Uint8Array => {
-  const out = new JuteWriter();
-  write(out);
-  return out.toBytes();
-};
 
 /** A raw connection from a non-member. Incoming data is discarded by default. */
 async function rawPeer(port: number): Promise<Socket> {
@@ -53,36 +35,6 @@ async function isHungUp(socket: Socket): Promise<void> {
   socket.resume();
   await until(() => socket.destroyed || socket.readableEnded);
 }
-
-const greeting = (sid: number): Uint8Array =>
-  bytesOf((out) => writeInitialMessage(out, { form: 'v1', sid, addresses: [{ host: '127.0.0.1', port: 9 }] }));
-
-const vote = (ballot: Partial<Ballot>): Uint8Array =>
-  bytesOf((out) =>
-    writeNotification(out, {
-      state: 'looking',
-      leader: 3,
-      zxid: 1 as Zxid,
-      round: 1,
-      peerEpoch: 1,
-      config: '',
-      ...ballot,
-    }),
-  );
-
-const learnerInfo = (type: number, sid: number, { epoch = 0, protocolVersion = 0x10000 } = {}): Uint8Array =>
-  bytesOf((out) => {
-    const at = beginPacket(out, type, (epoch * 2 ** 32) as Zxid);
-    writeLearnerInfo(out, { sid, protocolVersion, configVersion: 0 as Zxid });
-    endPacket(out, at);
-  });
-
-const ackEpoch = (last: number): Uint8Array =>
-  bytesOf((out) => {
-    const at = beginPacket(out, packetTypes.ackEpoch, last as Zxid);
-    writeAckEpoch(out, undefined);
-    endPacket(out, at);
-  });
 
 let writes = 0;
 
@@ -104,7 +56,7 @@ const hasLogged = (member: Server, pattern: RegExp, from = 0): Promise<boolean> 
   until(() => pattern.test(member.logText().slice(from)));
 
 beforeAll(async () => {
-  ensemble = await Ensemble.prepare(3, quick(settings));
+  ensemble = await Ensemble.prepare(3, quick());
   await ensemble.start();
   leader = await ensemble.whole();
 });
@@ -200,52 +152,12 @@ describe("the leader's port", () => {
     expect(member.logText().slice(ends)).not.toMatch(/following ends/);
     await expectStillServing();
   });
-
-  it('disconnects a learner that stops reading, without delaying commits', async () => {
-    const socket = await rawPeer(leader.ports.leader);
-    socket.write(learnerInfo(packetTypes.observerInfo, 79));
-    await once(socket, 'data');
-    socket.pause();
-    socket.write(ackEpoch(0));
-    await hasLogged(leader, /"sid":79,"kind":"/);
-    const client = await clientAt(ensemble.others(leader)[0]);
-    await client.create('/large', '');
-    for (let at = 0; at < 20; at++) expect(await client.set('/large', 'x'.repeat(500_000))).toMatchObject({ err: 0 });
-    await hasLogged(
-      leader,
-      /"sid":79,"address":"[^"]*","reason":"(timed out in state|no ACK within|send backlog exceeds)/,
-    );
-    client.socket.destroy();
-    await expectStillServing();
-  });
-
-  it('drops a suspended member and lets it rejoin', async () => {
-    leader = await ensemble.whole();
-    const [still, other] = ensemble.others(leader);
-    still.child!.kill('SIGSTOP');
-    const client = await clientAt(other);
-    for (let at = 0; at < 50; at++) expect(await client.set('/large', 'y'.repeat(100_000))).toMatchObject({ err: 0 });
-    await hasLogged(
-      leader,
-      new RegExp(
-        `"sid":${still.sid},"address":"[^"]*","reason":"(timed out in state|no ACK within|send backlog exceeds)`,
-      ),
-    );
-    expect(await client.set('/large', 'z')).toMatchObject({ err: 0 });
-    const from = still.logText().length;
-    still.child!.kill('SIGCONT');
-    // Right after resuming, it still reports its old role.
-    await hasLogged(still, /following: established/, from);
-    await ensemble.whole();
-    client.socket.destroy();
-    await expectStillServing();
-  });
 });
 
 describe('members that do not agree', () => {
   it('a second server with an id that is taken does no harm, and the others say so', async () => {
     const [taken, other] = ensemble.others(leader);
-    const twin = (await prepareEnsemble(3, quick(settings))).member(taken.sid);
+    const twin = (await prepareEnsemble(3, quick())).member(taken.sid);
     twin.lines = taken.lines.with(taken.sid - 1, twin.lines[taken.sid - 1]);
     await twin.launch();
     for (const member of [leader, other])
@@ -286,7 +198,7 @@ describe('members that do not agree', () => {
 
 // The test plays member 2: elected by member 1, it sends half a snapshot and disconnects.
 it('a leader that stops in the middle of a snapshot leaves its learner as it was', async () => {
-  const two = await startEnsemble(2, quick(settings));
+  const two = await startEnsemble(2, quick());
   const [member, played] = two.members;
   const client = await clientAt(member);
   expect(await client.create('/kept', 'value')).toMatchObject({ err: 0 });

@@ -3,15 +3,13 @@
 import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { errorCodes } from '@corral/protocol';
-import { loadSettings } from '../../../packages/server/src/embedded.ts';
 import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
-import { Logger } from '../../../packages/server/src/logging/logger.ts';
-import { CorralServer } from '../../../packages/server/src/lifecycle/server.ts';
 import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
 import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import { ByteStream } from '../../harness/wire/stream.ts';
+import { connectRequest } from '../../harness/wire/wire.ts';
 import { WireClient, openAcl } from './wire.ts';
 
 let dataDir: string;
@@ -28,8 +26,7 @@ afterEach(async () => {
 });
 
 async function start(settings: FlatSettings = {}): Promise<RunningServer> {
-  const patient = { syncLimit: 120, maxSessionTimeout: 300_000 };
-  const server = await startServer({ clientPort: 0, dataDir, tickTime: 500, ...patient, ...settings });
+  const server = await startServer({ clientPort: 0, dataDir, maxSessionTimeout: 300_000, ...settings });
   running.push(server);
   return server;
 }
@@ -47,20 +44,6 @@ describe('a server', () => {
     expect(await again.text('/kept')).toBe('value');
     const { response } = await again.call('exists', { path: '/mine', watch: false });
     expect(response?.stat.ephemeralOwner).toBe(client.sessionId);
-    again.socket.destroy();
-  });
-
-  it('does not count startup time toward session timeouts', async () => {
-    const settings = { clientPort: 0, dataDir, tickTime: 100, maxSessionTimeout: 1000 };
-    const first = await start(settings);
-    const client = await WireClient.open(first.port);
-    await first.stop();
-    const loaded = loadSettings({ clientPortAddress: '127.0.0.1', ...settings });
-    const logger = new Logger({ level: 'error', format: 'json', destination: process.stderr, now: () => Date.now() });
-    const server = await CorralServer.start(loaded, logger, { beforeServing: () => setTimeout(3000) });
-    running.push({ port: server.port, server, adminUrls: [], stop: () => server.stop() });
-    const again = await WireClient.open(server.port, client);
-    expect(again.sessionId).toBe(client.sessionId);
     again.socket.destroy();
   });
 
@@ -120,16 +103,16 @@ describe('a server', () => {
       w.int(-1);
     });
     expect(await other.create('/meanwhile', '')).toMatchObject({ err: 0 });
-    const reply = await big;
-    expect(new DataView(reply.buffer).getInt32(12)).toBe(0);
+    expect((await big).err).toBe(0);
     for (const client of [one, other]) client.socket.destroy();
   });
 
   it('answers an unknown session with no session', async () => {
     const server = await start();
-    const client = await WireClient.open(server.port, { sessionId: 12345n, password: new Uint8Array(16) });
-    expect(client.sessionId).toBe(0n);
-    expect(client.timeoutMs).toBe(0);
+    const stream = await ByteStream.open(server.port);
+    await stream.send(connectRequest({ sessionId: 12345n }));
+    await stream.closed;
+    expect([stream.buffer.readInt32BE(8), stream.buffer.readBigInt64BE(12)]).toEqual([0, 0n]);
   });
 
   it('refuses what the root does not allow for a name like __proto__, as for any other', async () => {

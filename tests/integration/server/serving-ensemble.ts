@@ -1,37 +1,35 @@
-// An in-process ensemble with real ports and directories.
+// The members of the harness's ensemble, run in this process so that a test can inspect them.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { startServer } from '@corral/server';
 import type { FlatSettings, RunningServer } from '@corral/server';
-import { freePorts } from '../../harness/ports.ts';
+import { Ensemble } from '../../harness/ensemble.ts';
+import { shippedTimeouts } from '../../harness/server.ts';
+import type { Server } from '../../harness/server.ts';
+import { until } from '../../harness/wait.ts';
 
 export type ServingRole = 'leader' | 'follower' | 'observer';
 
+/** The settings that start a prepared member in this process. */
+export function embedded(member: Server): FlatSettings {
+  const lines = Object.fromEntries(member.lines.map((line) => line.split('=')));
+  return { ...shippedTimeouts, ...lines, dataDir: member.dataDir };
+}
+
 export class TestEnsemble {
   readonly members: RunningServer[] = [];
-  readonly #dir = mkdtempSync(join(tmpdir(), 'corral-members-'));
+  readonly #prepared: Ensemble;
+
+  private constructor(prepared: Ensemble) {
+    this.#prepared = prepared;
+  }
 
   /** Starts three voters and one observer, and resolves when all of them are serving. */
   static async start(settings: FlatSettings = {}): Promise<TestEnsemble> {
-    const ensemble = new TestEnsemble();
-    const sids = [1, 2, 3, 4];
-    const lines: Record<string, string> = {};
-    for (const sid of sids) {
-      const role = sid === 4 ? 'observer' : 'participant';
-      const [quorum, election, client] = await freePorts(3);
-      lines[`server.${sid}`] = `127.0.0.1:${quorum}:${election}:${role};127.0.0.1:${client}`;
-    }
-    const others: FlatSettings = { initLimit: 10, syncLimit: 5, ...settings };
-    for (const sid of sids) {
-      const dataDir = join(ensemble.#dir, `${sid}`);
-      mkdirSync(dataDir);
-      writeFileSync(join(dataDir, 'myid'), `${sid}\n`);
-      ensemble.members.push(await startServer({ ...others, ...lines, dataDir }));
-    }
-    await Promise.all(ensemble.members.map((member) => serving(member)));
+    const ensemble = new TestEnsemble(await Ensemble.prepare(4, { observersFrom: 4, portInLine: true }));
+    for (const member of ensemble.#prepared.members)
+      ensemble.members.push(await startServer({ ...embedded(member), ...settings }));
+    // `facts.serving()` would also accept a read-only member that has no leader yet.
+    await until(() => ensemble.members.every(({ server }) => server.host.engine.isServing));
     return ensemble;
   }
 
@@ -44,11 +42,6 @@ export class TestEnsemble {
 
   async stop(): Promise<void> {
     await Promise.all(this.members.map((member) => member.stop()));
-    rmSync(this.#dir, { recursive: true, force: true });
+    await this.#prepared.close();
   }
-}
-
-/** `facts.serving()` would also accept a read-only member that has no leader yet. */
-async function serving({ server }: RunningServer): Promise<void> {
-  while (!server.host.engine.isServing) await sleep(20);
 }

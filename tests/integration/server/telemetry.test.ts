@@ -70,7 +70,7 @@ it('treats a context that the handshake has not allowed as an unknown operation'
     w.int(traceContext.opcode);
     w.text(`00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`);
   });
-  expect(Buffer.from(reply).readInt32BE(12)).toBe(-6);
+  expect(reply.err).toBe(-6);
 });
 
 it('serves and stops while its collector is dead, whatever the paths of traced requests are', async () => {

@@ -7,10 +7,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer } from '@corral/server';
 import type { FlatSettings, RunningServer } from '@corral/server';
+import { shippedTimeouts } from '../../harness/server.ts';
 import { TestEnsemble } from './serving-ensemble.ts';
 import type { ServingRole } from './serving-ensemble.ts';
 import { replay } from './vectors.ts';
 import type { Vectors } from './vectors.ts';
+import { sampled } from '../../harness/tier.ts';
 
 const recorded = new URL('../../../packages/server/test-data/client-vectors.json', import.meta.url);
 /** Drops the recorded time limits, so that machine load cannot fail the test. */
@@ -40,7 +42,7 @@ function settingsOf(server: Vectors['server']): FlatSettings {
     // Text after two spaces is a comment.
     else settings[name] = String(value).split('  ')[0]!;
   }
-  return settings;
+  return { ...settings, ...shippedTimeouts };
 }
 
 describe('the recorded client protocol', () => {
@@ -94,21 +96,24 @@ function inEnsemble(alone: Vectors): Vectors {
   return { ...alone, scenarios };
 }
 
-describe.each<ServingRole>(['leader', 'follower', 'observer'])('the recorded client protocol, through a %s', (role) => {
-  let ensemble: TestEnsemble | undefined;
-  let port = 0;
+describe.each<ServingRole>(sampled(['follower', 'leader', 'observer']))(
+  'the recorded client protocol, through a %s',
+  (role) => {
+    let ensemble: TestEnsemble | undefined;
+    let port = 0;
 
-  beforeAll(async () => {
-    ensemble = await TestEnsemble.start({ ...settingsOf(vectors.server), syncLimit: 60 });
-    port = ensemble.one(role).port;
-  });
-  afterAll(() => ensemble?.stop());
-
-  for (const { name } of vectors.scenarios) {
-    it(name, async () => {
-      expect(await replay('127.0.0.1', port, inEnsemble(vectors), { profile: '3.9', only: [name] })).toEqual([
-        { name },
-      ]);
+    beforeAll(async () => {
+      ensemble = await TestEnsemble.start(settingsOf(vectors.server));
+      port = ensemble.one(role).port;
     });
-  }
-});
+    afterAll(() => ensemble?.stop());
+
+    for (const { name } of vectors.scenarios) {
+      it(name, async () => {
+        expect(await replay('127.0.0.1', port, inEnsemble(vectors), { profile: '3.9', only: [name] })).toEqual([
+          { name },
+        ]);
+      });
+    }
+  },
+);

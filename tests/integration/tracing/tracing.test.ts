@@ -29,7 +29,7 @@ describe('an ensemble of three', () => {
     receiver = await Receiver.start();
     const otel = { 'otel.endpoint': receiver.url, 'otel.sampleRate': 0.25, 'slow.thresholdMs': thresholdMs };
     ensemble = await Ensemble.prepare(3, {
-      settings: { ...otel, 'admin.enableServer': false, initLimit: 240, syncLimit: 240 },
+      settings: { ...otel, 'admin.enableServer': false },
     });
     await ensemble.start();
     leader = await ensemble.leader();

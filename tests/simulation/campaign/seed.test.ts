@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { reproduction, runSeed, seedLine } from '../../../packages/sim/src/run/seed.ts';
+import { isFull } from '../../harness/tier.ts';
 
 /** A sample of seeds. A whole campaign takes minutes. */
-const spread = (from: number): number[] => Array.from({ length: 20 }, (_, i) => from + i * 997);
+const spread = (from: number): number[] => Array.from({ length: isFull ? 20 : 5 }, (_, i) => from + i * 997);
 
 describe('random runs', () => {
   it('break no rule with client threads, which answer some of the reads', () => {
@@ -38,7 +39,7 @@ describe('the line of a run', () => {
   });
 
   it('never mixes Apache members with reconfigurations: what is forced wins over what is drawn', () => {
-    const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+    const seeds = Array.from({ length: isFull ? 40 : 10 }, (_, i) => i + 1);
     const knobsOf = (knobs: string) => seeds.map((seed) => runSeed(seed, { knobs, only: [] }).knobs);
     expect(knobsOf('apache=6').filter(({ apache, reconfigs }) => apache !== 6 || reconfigs > 0)).toEqual([]);
     expect(knobsOf('reconfigs=2').filter(({ apache, reconfigs }) => apache > 0 || reconfigs !== 2)).toEqual([]);

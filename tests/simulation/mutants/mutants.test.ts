@@ -1,10 +1,12 @@
 // The simulator finds every known defect, by the rule that its patch records.
 
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { asset } from '../../harness/places.ts';
+import { asset, root } from '../../harness/places.ts';
+import { isFull } from '../../harness/tier.ts';
 import { SeedWorker } from '../campaign/pool.ts';
-import { MutantLab, describeMutant, mutantNames, ruleOf } from './mutant.ts';
+import { MutantLab, describeMutant, mutantNames, patchOf, ruleOf } from './mutant.ts';
 
 const lab = new MutantLab();
 const intact = new SeedWorker();
@@ -19,11 +21,19 @@ async function workerOf(name: string): Promise<SeedWorker> {
   return worker;
 }
 
-test.each(mutantNames().map(describeMutant))('$name breaks $rule', async (mutant) => {
-  const { name, seed, rule, scenario, scenarioFailure } = mutant;
+const mutants = mutantNames().map(describeMutant);
+/** Outside the full tier, these show that the checkers of commits, reads and bounds can fail. */
+const sample = ['early-ack', 'read-before-write', 'init-limit-times-five', 'tree-size-overstated'].map(describeMutant);
+
+test.each(mutants)('$name is described, and its patch applies', (mutant) => {
+  const { name, rule } = mutant;
   expect(`${mutant.area}: ${mutant.meaning}`).toMatch(/^[a-z ]+: ./);
   expect(readFileSync(asset('docs/simulation-mutants.md'), 'utf8')).toContain(`| \`${name}\``);
   expect(rule).toContain(mutant.mustBreak);
+  execFileSync('git', ['apply', '--check', patchOf(name)], { cwd: root, stdio: 'pipe' });
+});
+
+test.each(isFull ? mutants : sample)('$name breaks $rule', async ({ name, seed, rule, scenario, scenarioFailure }) => {
   const worker = await workerOf(name);
   const run = { from: seed, to: seed + 1 };
   const broken = (await worker.run(run)).found.map(({ message }) => ruleOf(message));
@@ -35,7 +45,7 @@ test.each(mutantNames().map(describeMutant))('$name breaks $rule', async (mutant
   expect(failure).toContain(scenarioFailure);
 });
 
-test.each(['early-ack', 'read-before-write', 'events-to-strangers'])(
+test.each(isFull ? ['early-ack', 'read-before-write', 'events-to-strangers'] : ['early-ack'])(
   'a run with %s shrinks to a few lines',
   async (name) => {
     const worker = await workerOf(name);

@@ -10,6 +10,7 @@ import type { TestClient } from '../testing/test-client.ts';
 import { accessLimits, accessPath, accessSeal, parseAccess } from './document.ts';
 import type { AccessDocument } from './document.ts';
 import { AccessRules } from './rules.ts';
+import { isFull } from '../../../../tests/harness/tier.ts';
 
 const { BadArguments, InvalidAcl, NoAuth } = errorCodes;
 const password = 'a password of some length';
@@ -105,7 +106,7 @@ describe('against a slow implementation', () => {
         }
       },
     );
-    fc.assert(property, { numRuns: 300 });
+    fc.assert(property, { numRuns: isFull ? 300 : 60 });
     for (const kind of ['single', 'multi', 'multiRead'])
       for (const code of [0, NoAuth]) expect(seen).toContain(`${kind} ${code}`);
   });

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { sampled } from '../../../../tests/harness/tier.ts';
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
 const orders = (sids: readonly number[]): number[][] =>
@@ -53,12 +54,17 @@ function resize(from: number, to: number, order: readonly number[]): string[] {
   return outages;
 }
 
-test.each([
-  [3, 4],
-  [3, 5],
-  [4, 3],
-  [5, 3],
-])('%i voters become %i in every order of restarts, and no write is lost', (from, to) => {
+test.each(
+  sampled(
+    [
+      [3, 4],
+      [4, 3],
+      [3, 5],
+      [5, 3],
+    ],
+    2,
+  ),
+)('%i voters become %i in every order of restarts, and no write is lost', (from, to) => {
   for (const order of orders(upTo(Math.max(from, to)))) {
     const outages = resize(from, to, order);
     if (to > from && order.slice(0, to - from).every((sid) => sid > from)) expect(outages, order.join()).toEqual([]);

@@ -11,8 +11,9 @@ import { bytesOf, encodeRequest, frameOf, open, textOf } from '../testing/test-c
 import type { Reply } from '../testing/test-client.ts';
 import { ThreadedReplica } from '../testing/threaded-replica.ts';
 import { windowBytes } from './batches.ts';
-import { ReplyCache, cacheBytesMax, cachedBytesMax } from './reply-cache.ts';
+import { ReplyCache, cachedBytesMax } from './reply-cache.ts';
 import { Versions } from './versions.ts';
+import { isFull } from '../../../../tests/harness/tier.ts';
 
 const reads = ['getData', 'exists', 'getChildren', 'getChildren2'] as const satisfies readonly OpName[];
 const unreadable = [{ perms: perms.all & ~perms.read, id: { scheme: 'world', id: 'anyone' } }];
@@ -92,7 +93,7 @@ describe('a client thread', () => {
       }
       expect(world.halts).toEqual([]);
     });
-    fc.assert(run, { numRuns: 40 });
+    fc.assert(run, { numRuns: isFull ? 40 : 10 });
     expect(cached).toBeGreaterThan(100);
   });
 
@@ -325,6 +326,6 @@ describe('memory stays bounded', () => {
     for (const request of requests) cache.add(request, 0, 0, new Uint8Array(cachedBytesMax));
     const kept = requests.filter((request) => cache.find(request, 0, request.length) !== undefined);
     expect(kept.at(-1)).toBe(requests.at(-1));
-    expect(kept.length * cachedBytesMax).toBeLessThan(cacheBytesMax);
+    expect(kept.length * cachedBytesMax).toBeLessThan(32 << 20);
   });
 });

@@ -6,6 +6,7 @@ import { RestoredState } from '../state/restored-state.ts';
 import { plainOptions } from '../testing/memory-replica.ts';
 import { randomOf } from '../testing/random-history.ts';
 import { FrozenTree } from './frozen-tree.ts';
+import { sampled } from '../../../../tests/harness/tier.ts';
 
 const megabyte = 1 << 20;
 const noise = new Uint8Array(3 * megabyte).map((_, i) => Math.imul(i, 0x9e3779b1) >>> 24);
@@ -115,28 +116,31 @@ test('a tree that is mostly unused does not wait for a tick', () => {
   expect(memory.heldBytes).toBeLessThan(8 * megabyte);
 });
 
-test.each([1, 2])('writes and snapshots between the slices of a compaction see the right tree (seed %i)', (seed) => {
-  const random = randomOf(seed);
-  const keys = 50_000;
-  const world = new Modelled();
-  const { memory } = world.tree;
-  const size = (): number => random(random(5000) === 0 ? 2.5 * megabyte : [2, 30, 200, 1000][random(4)]);
-  for (const keptPercent of [100, 30, 2, 80, 0, 10]) {
-    const { frozen, unseen } = world.freeze();
-    const stride = [1, 7919][random(2)];
-    for (let i = 0; i < keys; i++) {
-      if (random(100) < keptPercent) world.write((i * stride) % keys, size());
-      else world.delete((i * stride) % keys);
-      if (random(100) > 0) continue;
-      memory.tick();
-      memory.slice(1);
-      frozen.advance(random(100));
+test.each(sampled([1, 2]))(
+  'writes and snapshots between the slices of a compaction see the right tree (seed %i)',
+  (seed) => {
+    const random = randomOf(seed);
+    const keys = 50_000;
+    const world = new Modelled();
+    const { memory } = world.tree;
+    const size = (): number => random(random(5000) === 0 ? 2.5 * megabyte : [2, 30, 200, 1000][random(4)]);
+    for (const keptPercent of [100, 30, 2, 80, 0, 10]) {
+      const { frozen, unseen } = world.freeze();
+      const stride = [1, 7919][random(2)];
+      for (let i = 0; i < keys; i++) {
+        if (random(100) < keptPercent) world.write((i * stride) % keys, size());
+        else world.delete((i * stride) % keys);
+        if (random(100) > 0) continue;
+        memory.tick();
+        memory.slice(1);
+        frozen.advance(random(100));
+      }
+      while (frozen.advance(1000)) memory.slice(1);
+      expect(unseen.size).toBe(0);
+      world.check();
     }
-    while (frozen.advance(1000)) memory.slice(1);
-    expect(unseen.size).toBe(0);
-    world.check();
-  }
-  world.settle();
-  expect(memory.releasedBytes).toBeGreaterThan(20 * megabyte);
-  expect(world.tree.indexEnd).toBe(keys + 4);
-});
+    world.settle();
+    expect(memory.releasedBytes).toBeGreaterThan(20 * megabyte);
+    expect(world.tree.indexEnd).toBe(keys + 4);
+  },
+);

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { WatchTable, watchKinds } from './watch-table.ts';
+import { isFull } from '../../../../tests/harness/tier.ts';
 
 const { data, child, persistent, recursive } = watchKinds;
 
@@ -163,7 +164,7 @@ test('the table notifies and counts like two naive tables', () => {
       for (const connection of connections) table.removeConnection(connection);
       expect([table.count, table.dataCount, [...table.dataWatches()]]).toEqual([0, 0, []]);
     }),
-    { numRuns: 300 },
+    { numRuns: isFull ? 300 : 100 },
   );
 });
 
@@ -275,7 +276,7 @@ test('counters agree with a count of all entries, whatever happens', () => {
       expect(table.dataConnections).toBe(new Set(byData.map(({ connection }) => connection)).size);
       expect(table.bytes).toBe(all.reduce((sum, { path }) => sum + 100 + path.length, 0));
     }),
-    { numRuns: 300 },
+    { numRuns: isFull ? 300 : 100 },
   );
 });
 

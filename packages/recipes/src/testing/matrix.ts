@@ -6,6 +6,7 @@ import { toError } from '../kernel/errors.ts';
 import { denied, faults } from './faults.ts';
 import type { MatrixFault } from './faults.ts';
 import { Stage } from './stage.ts';
+import { isFull } from '../../../../tests/harness/tier.ts';
 
 export interface Scenario {
   readonly recipe: string;
@@ -33,6 +34,8 @@ interface Result {
 }
 
 const requestsMaxDefault = 40;
+/** Outside the full tier the faults take turns, so that each request still meets some of them. */
+const stride = isFull ? 1 : 3;
 
 export function matrix(scenario: Scenario): void {
   describe(`${scenario.recipe}: ${scenario.operation}`, () => {
@@ -41,10 +44,11 @@ export function matrix(scenario: Scenario): void {
       expect(outcome).toBeNull();
       expect(requests).toBeGreaterThan(0);
     });
-    for (const fault of [...faults, denied]) {
-      it(`stays correct when ${fault.name}, at every request`, async () => {
+    for (const [at, fault] of [...faults, denied].entries()) {
+      it(`stays correct when ${fault.name}, at every ${isFull ? '' : 'third '}request`, async () => {
         const { requests } = await play(scenario, null, 0);
-        for (let nth = 1; nth <= requests; nth++) await play(scenario, fault, nth);
+        for (let nth = 1 + (at % Math.min(stride, requests)); nth <= requests; nth += stride)
+          await play(scenario, fault, nth);
       });
     }
   });

@@ -17,6 +17,7 @@ import { directoryArchive } from './directory.ts';
 import { replay, zxidAt } from './replay.ts';
 import { changesScope, familyScope, subtreeScope } from './scope.ts';
 import type { Scope } from './scope.ts';
+import { isFull } from '../../../../tests/harness/tier.ts';
 
 const paths = ['/', '/a', '/ab', '/a/b', '/a/é', '/a/b/c'];
 const kinds = ['setData', 'setAcl', 'delete', 'multi', 'close', 'closeUnlisted', 'error'] as const;
@@ -99,7 +100,7 @@ it('finds no gap whichever transaction begins an epoch, and the same changes as 
         expect(await changesIn(archive, scope)).toEqual(await changesIn(plain, scope));
     },
   );
-  await fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: isFull ? 10 : 4 });
 });
 
 it('finds by the digests a lost epoch that wrote other nodes than the next one', async () => {

@@ -20,6 +20,7 @@ import { DeleteLog } from './recovery/delete-log.ts';
 import { deletionsIn } from './recovery/deletions.ts';
 import { replay, treeAt, zxidAt } from './replay.ts';
 import { isWithin, subtreeScope } from './scope.ts';
+import { isFull } from '../../../../tests/harness/tier.ts';
 
 type Values = Record<string, string | undefined>;
 
@@ -150,7 +151,7 @@ describe('a replay', () => {
       const { zxid, time } = directory.states[pick % directory.states.length];
       expect([await zxidAt(archive, { time }), await zxidAt(archive, { time: time + 1 })]).toEqual([zxid, zxid]);
     });
-    await fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: isFull ? 10 : 3 });
   });
 
   it('never bridges a lost, truncated or damaged file', async () => {
@@ -166,7 +167,7 @@ describe('a replay', () => {
       });
       await check(directory, archive);
     });
-    await fc.assert(property, { numRuns: 25 });
+    await fc.assert(property, { numRuns: isFull ? 25 : 8 });
   });
 
   it.each(['log.1', 'log.100000001', 'log.200000001'])('notices that %s, a whole epoch, is lost', async (name) => {

@@ -58,7 +58,7 @@ test.each([
   ['zookeeper', '7.3.0', native],
 ])('%s %s behaves as the page says', async (name, version, body) => {
   const cwd = await npmInstall(name, [`${name}@${version}`]);
-  const { connectString } = await startServer({ settings: { ...noAdmin, tickTime: 2000 } });
+  const { connectString } = await startServer({ settings: noAdmin });
   const input = `
     const { deepEqual, equal, ok, rejects } = require('node:assert/strict');
     const { once } = require('node:events');

@@ -15,7 +15,7 @@ import { Dialogue } from '../../clients/dialogue.ts';
 import { javaProgram, withArgs } from '../../clients/install.ts';
 import { noAdmin } from '../../suite.ts';
 
-const settings = { ...noAdmin, tickTime: 2000 };
+const settings = noAdmin;
 const address = '127.0.0.1';
 
 /** Spring Cloud 2025.0.0. */

@@ -10,10 +10,11 @@ import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Scene, failing, moment } from '../backups.ts';
-import { extendOneSecondTimeouts } from '../timeouts.ts';
+import { virtualTime } from '../virtual-time.ts';
 import { hashOf, recordsIn } from '../../../../packages/cli/src/commands/backup/objects.ts';
 import { txnOf } from '../../../../packages/cli/src/commands/backup/source.ts';
-import { objectBytesMax } from '../../../../packages/cli/src/commands/backup/store.ts';
+
+const objectBytesMax = 128 << 20;
 
 /** One chain with three segments, of which the second has two transactions. */
 async function shipped(): Promise<{ scene: Scene; first: string }> {
@@ -171,8 +172,12 @@ describe('a server', () => {
     const scene = await Scene.begin();
     await scene.ship();
     for (const value of ['a', 'b']) await scene.set(value);
-    const admin = await liar(scene, command, lie);
-    extendOneSecondTimeouts(2000);
+    const clock = problem === 'no answer within' ? virtualTime() : undefined;
+    const admin = await liar(scene, command, (answer, response) => {
+      lie(answer, response);
+      // The timeout expires once the first bytes have arrived.
+      setTimeout(() => void clock?.advance(1000), 500);
+    });
     const args = ['--snapshot-every', '1ms', '--timeout', problem === 'no answer within' ? '1s' : '5m'];
     expect((await scene.backup('run', '--admin', admin, ...args)).err).toContain(problem);
     expect(await scene.rows()).toHaveLength(1);

@@ -3,11 +3,14 @@
 
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../../../harness/ports.ts';
 import { corralBesideServer } from '../corral.ts';
-import { extendOneSecondTimeouts } from '../timeouts.ts';
+import { virtualTime } from '../virtual-time.ts';
 
 const corral = corralBesideServer();
 
@@ -63,8 +66,19 @@ describe('completion', () => {
     expect((await offered('corral get "/$(touch RAN)', [])).ran).toBe(false);
   });
 
+  it('gives up on a silent server after one second', async () => {
+    const clock = virtualTime();
+    const [silent, port] = [createServer((socket) => socket.resume()), await freePort()];
+    await once(silent.listen(port, '127.0.0.1'), 'listening');
+    const ran = corral(['complete', '--', 'ls', '-s', `127.0.0.1:${port}`, '/']);
+    await once(silent, 'connection');
+    silent.close();
+    await clock.advance(1001);
+    expect(await ran).toMatchObject({ code: 0, out: '' });
+  });
+
   it('does not offer names with control characters', async () => {
-    extendOneSecondTimeouts(180_000);
+    virtualTime();
     await corral(['create', '/shown']);
     await corral(['create', '/hid\u202eden']);
     expect((await corral(['complete', 'get', '/'])).out).toBe('/shown\n/zookeeper\n');

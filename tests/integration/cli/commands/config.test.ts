@@ -54,7 +54,7 @@ it('get shows values and what a change needs, but no secret', async () => {
       .slice(1, -1)
       .map((row) => row.split(/ +/)),
   ).toEqual([
-    ['tickTime', 'restart', '1000'],
+    ['tickTime', 'restart', '2000'],
     ['budget.perAddress', 'hot', '0'],
     ['budget.perIdentity', 'hot', '0'],
     ['DigestAuthenticationProvider.superDigest', 'restart', '[secret]'],
@@ -102,7 +102,7 @@ it('a server that does not answer makes the command fail, after the answers of t
   const ask = (admin: string) => corral(['config', 'get', 'tickTime', '--admin', admin]);
   expect(await ask(`127.0.0.1:1,${corral.server.adminUrls[0]}`)).toMatchObject({
     code: 1,
-    out: expect.stringContaining('1000'),
+    out: expect.stringContaining('2000'),
     err: expect.stringContaining('127.0.0.1:1'),
   });
   expect((await ask('127.0.0.1:1')).code).toBe(3);

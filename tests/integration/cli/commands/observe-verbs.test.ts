@@ -15,7 +15,7 @@ import { findings } from '@corral/server/cluster';
 import { runKey } from '../../../../packages/cli/src/commands/dev/keys.ts';
 import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
 import { corralBesideServer } from '../corral.ts';
-import { extendOneSecondTimeouts } from '../timeouts.ts';
+import { virtualTime } from '../virtual-time.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 
@@ -281,7 +281,7 @@ describe('corral complete', () => {
     (await corral(['complete', '--', ...words])).out.split('\n').filter((line) => line !== '');
 
   it('offers commands, options, their values, and paths', async () => {
-    extendOneSecondTimeouts(180_000);
+    virtualTime();
     expect(await offered('ge')).toEqual(['get']);
     expect(await offered('explain', 'NoA')).toEqual(['NoAuth']);
     expect(await offered('queue', '')).toEqual(['dead', 'peek', 'put', 'revive', 'size', 'take']);

@@ -6,10 +6,11 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { connect } from '@corral/client';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
+import { sampled } from '../../../harness/tier.ts';
 
 const corral = corralBesideServer();
 const signals = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
@@ -65,12 +66,15 @@ function stateOf(id: number): string | undefined {
   }
 }
 
+// The session of a killed command would hold up the next test until it expires.
+afterEach(() => corral(['rm', '-r', '-y', '/sig']));
+
 const forever = 'while :; do sleep 0.05; done';
 const eachHolder = <T>(work: (holder: Holder) => Promise<T>): Promise<T[]> =>
   Promise.all((Object.keys(holders) as Holder[]).map(work));
 
 describe('a command under a lock or another recipe', () => {
-  it.each(signals)('can handle %s, and its exit code is propagated', async (signal) => {
+  it.each(sampled(signals, 2))('can handle %s, and its exit code is propagated', async (signal) => {
     const ends = await eachHolder(async (holder) => {
       const names = signals.map((name) => name.slice(3)).join(' ');
       const { process, childId, out, err, ended } = await hold(
@@ -93,7 +97,7 @@ describe('a command under a lock or another recipe', () => {
       expect((await corral(['ls', path])).out, path).not.toMatch(/-\d{10}\n/);
   });
 
-  it.each(signals)('is terminated by an unhandled %s', async (signal) => {
+  it.each(sampled(signals, 2))('is terminated by an unhandled %s', async (signal) => {
     const { process, childId, ended } = await hold('lock', 'exec sleep 600');
     process.kill(signal);
     expect(await ended).toBe(128 + constants.signals[signal]);
@@ -163,7 +167,7 @@ describe('a command under a lock or another recipe', () => {
 });
 
 describe('waiting for a lock', () => {
-  it.each(signals)('is interrupted by %s, and leaves the queue', async (signal) => {
+  it.each(sampled(signals, 2))('is interrupted by %s, and leaves the queue', async (signal) => {
     await using zk = await connect(`127.0.0.1:${corral.port}`);
     const { election, lock, semaphore } = await import('@corral/recipes');
     const held = [

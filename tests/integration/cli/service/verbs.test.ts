@@ -12,6 +12,7 @@ import { startServer } from '@corral/server';
 import { freePort } from '../../../harness/ports.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
+import { isFull } from '../../../harness/tier.ts';
 
 let directory = '';
 let port = 0;
@@ -104,7 +105,7 @@ async function inForeground(): Promise<ChildProcess> {
   return server;
 }
 
-test('the server is stopped even if its pid file is missing or wrong', async () => {
+test.runIf(isFull)('the server is stopped even if its pid file is missing or wrong', async () => {
   const unrelated = spawn('sleep', ['600']);
   onTestFinished(() => void unrelated.kill('SIGKILL'));
   for (const content of [undefined, `${unrelated.pid}\n`, '1\n', 'nonsense', '-1\n']) {

@@ -10,14 +10,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { complete, dateText, hexDump, parseAcl, parseOptions, pathComplaint, tokens } from '@corral/shell';
 import { run } from '../../../../packages/cli/src/run.ts';
 import { ClientLink } from '../../../../packages/cli/src/commands/zkcli/link.ts';
-import { slowDisk } from '../../../harness/server.ts';
+import { shippedTimeouts } from '../../../harness/server.ts';
 import { until } from '../../../harness/wait.ts';
 
 let dataDir = '';
 let server: RunningServer | undefined;
 beforeAll(async () => {
   dataDir = await mkdtemp(join(tmpdir(), 'corral-shell-'));
-  server = await startServer({ clientPort: 0, dataDir, tickTime: 1000, ...slowDisk });
+  server = await startServer({ clientPort: 0, dataDir, ...shippedTimeouts });
 });
 afterAll(async () => {
   await server?.stop();

@@ -2,17 +2,13 @@
 
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
 import { asSuper, closedAcl, superDigest } from './operations.ts';
-
-vi.mock('node:fs/promises', async (original) => {
-  const fs = await original<{ open: typeof open }>();
-  return { ...fs, open: vi.fn(fs.open) };
-});
 
 const anyDigest = createHash('sha1').update('any:one').digest('base64');
 const secret = { path: '/vault', data: Buffer.from('SECRET'), acl: closedAcl, flags: 0 };
@@ -67,13 +63,15 @@ describe.each(['/api/v1/storage/backup', '/commands/snapshot'])('%s gives a mere
 it('an unread snapshot leaks no file descriptor', async () => {
   await using server = await apiServer();
   const taken = await server.server.facts.takeSnapshot();
-  vi.mocked(open).mockClear();
+  using open = vi.spyOn(fs, 'open');
+  syncBuiltinESMExports();
+  onTestFinished(syncBuiltinESMExports);
   const chunks = taken.read()[Symbol.asyncIterator]();
   expect(open).not.toHaveBeenCalled();
   await chunks.next();
   expect(open).toHaveBeenCalledOnce();
   await chunks.return?.();
-  expect((await vi.mocked(open).mock.results[0].value).fd).toBe(-1);
+  expect((await open.mock.results[0].value).fd).toBe(-1);
 });
 
 describe('after a restore', () => {

@@ -2,10 +2,12 @@
 
 import { describe, expect, it } from 'vitest';
 import type { FastifyReply } from 'fastify';
-import { Logins, loginsMax } from '../../../../packages/server/src/http/api/web/logins.ts';
+import { Logins } from '../../../../packages/server/src/http/api/web/logins.ts';
 import { apiServer } from './http.ts';
 import type { Answer, HttpClient } from './http.ts';
 import { asSuper, superDigest } from './operations.ts';
+
+const loginsMax = 1000;
 
 const token = 'a-token-that-is-long-enough';
 const guessing = (http: HttpClient, i: number): HttpClient => http.with({ authorization: `digest super:guess${i}` });

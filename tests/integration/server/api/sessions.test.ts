@@ -3,12 +3,13 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
-import { pipelinedMax } from '../../../../packages/server/src/http/common/connection-limit.ts';
-import { sessionsMax } from '../../../../packages/server/src/http/api/session/pool.ts';
 import { sessionLimits } from '../../../../packages/server/src/http/api/session/session.ts';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
 import { eventually, until } from '../../../harness/wait.ts';
+
+const sessionsMax = 128;
+const pipelinedMax = 100;
 
 const root = { query: { path: '/' } };
 const viewOf = ({ server }: ApiServer) => server.host.engine.inspect();

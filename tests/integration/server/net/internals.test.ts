@@ -12,7 +12,7 @@ const preloading =
 
 test('on an untested Node, an ensemble replicates without internals, and says so', async () => {
   const ensemble = await startEnsemble(2, {
-    settings: { threads: 1, syncLimit: 120 },
+    settings: { threads: 1 },
     wrap: preloading(future + fatalBinding),
   });
   const leader = await ensemble.whole();

@@ -74,7 +74,7 @@ it('records who did what, and no value or secret', async () => {
   await using running = await f.started({ ...json, ...f.securePort, ...f.adminPort, 'audit.file': file });
   const client = await running.client(f.alice);
   await work(client);
-  await WireClient.open(running.server.port, { sessionId: 5n, password: new Uint8Array(16) });
+  await WireClient.resumes(running.server.port, { sessionId: 5n });
   await fetch(`${running.adminUrl}/commands/stat_reset`, {
     method: 'POST',
     headers: { authorization: 'digest eve:hidden', via: 'proxy' },
@@ -121,7 +121,7 @@ it('a malformed credential is a secret as a whole', async () => {
 });
 
 it('follower and leader record the same, also for a client that does not wait and a leader that does not answer', async () => {
-  const ensemble = await startEnsemble(2, quick({ ...json, 'audit.file': 'audit', syncLimit: 400 }));
+  const ensemble = await startEnsemble(2, quick({ ...json, 'audit.file': 'audit' }));
   const leader = await ensemble.whole();
   const [follower] = ensemble.others(leader);
   const file = `${follower.dir}/audit`;

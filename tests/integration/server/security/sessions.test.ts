@@ -16,14 +16,13 @@ type Session = Pick<WireClient, 'sessionId' | 'password'>;
 const patient = { timeoutMs: 300_000 };
 const guessed = ({ sessionId }: Session): Session => ({ sessionId, password: apachePassword(sessionId as SessionId) });
 
-async function visit(port: number, session?: Session): Promise<Session> {
-  const client = await WireClient.open(port, session, patient);
+async function visit(port: number): Promise<Session> {
+  const client = await WireClient.open(port, undefined, patient);
   client.socket.destroy();
   return client;
 }
 
-const opens = async (port: number, session: Session): Promise<boolean> =>
-  (await visit(port, session)).sessionId === session.sessionId;
+const opens = (port: number, session: Session): Promise<boolean> => WireClient.resumes(port, session);
 
 async function sessionOf(settings: FlatSettings): Promise<Session> {
   await using running = await started(settings);

@@ -1,37 +1,32 @@
 // Attacks on the ports between members that only credentials can stop. Each one succeeds against an open ensemble, which
 // shows that it is a real one.
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import * as wire from '@corral/protocol';
 import type { Epoch, PacketName, SessionId, Zxid } from '@corral/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { until } from '../../../harness/wait.ts';
-import { freePorts } from '../../../harness/ports.ts';
-import { idle, newDir, started } from './fixtures.ts';
+import { prepareEnsemble } from '../../../harness/fixtures.ts';
+import { embedded } from '../serving-ensemble.ts';
+import { idle, started } from './fixtures.ts';
 import { Peer, memberSasl, memberTls } from './peers.ts';
 
 type Words = (out: wire.JuteWriter) => void;
 
 /** Starts some of three voters. The attacks go to the leader, or to the only server. */
 async function victimAmong(sids: readonly number[], settings: FlatSettings) {
-  const ports = await freePorts(6);
-  const lines = Object.fromEntries(
-    [1, 2, 3].map((sid) => [`server.${sid}`, `127.0.0.1:${ports[sid - 1]}:${ports[sid + 2]}`]),
-  );
+  const ensemble = await prepareEnsemble(3);
   const engines = [];
-  for (const sid of sids) {
-    const dataDir = newDir();
-    for (const name of ['myid', 'initialize']) writeFileSync(join(dataDir, name), `${sid}`);
-    const { server } = await started({ initLimit: 100, syncLimit: 100, ...lines, ...settings, dataDir });
+  for (const member of sids.map((sid) => ensemble.member(sid))) {
+    member.isNew();
+    const { server } = await started({ ...embedded(member), ...settings });
     onTestFinished(() => server.stop());
     engines.push(server.host.engine);
   }
   const engine = engines.at(-1)!;
   if (sids.length > 1) await until(() => engine.isServing);
-  const sid = sids.at(-1)!;
-  return { ports, engine, zab: engine.zab!, quorum: ports[sid - 1], election: ports[sid + 2] };
+  const { leader: quorum, election } = ensemble.member(sids.at(-1)!).ports;
+  return { ensemble, engine, zab: engine.zab!, quorum, election };
 }
 
 /** True if the attack succeeds before the member hangs up. */
@@ -126,12 +121,12 @@ describe.each([
   });
 
   it(`${can} plant a configuration from the address of a voter that is down`, async () => {
-    const { zab, ports } = await victimAmong([3], { ...settings, reconfigEnabled: true });
+    const { zab, ensemble } = await victimAmong([3], { ...settings, reconfigEnabled: true });
     const config = zab.local.quorums.committed.text.replace(/version=.*/, 'server.4=127.0.0.1:1:2\nversion=100000005');
     const out = new wire.JuteWriter();
     votes(1, config)[1](out);
     using impostor = new Peer({}, (connection) => connection.send(out.toBytes()));
-    await impostor.network.listen('election', '127.0.0.1', ports[3]);
+    await impostor.network.listen('election', '127.0.0.1', ensemble.member(1).ports.election);
     await until(() => zab.local.quorums.knows(4) || impostor.ended + impostor.failures.length > 0);
     expect(zab.local.quorums.knows(4)).toBe(isOpen);
   });

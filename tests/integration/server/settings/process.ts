@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import fs, { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
-import net, { connect } from 'node:net';
+import net from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { vi } from 'vitest';
@@ -18,6 +18,7 @@ import { Security } from '../../../../packages/server/src/security/security.ts';
 import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { until } from '../../../harness/wait.ts';
+import { fourLetter } from '../../../harness/wire/wire.ts';
 import { WireClient } from '../wire.ts';
 import { inDirectory, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
@@ -77,15 +78,6 @@ async function snapshotsLeft(dir: string, expected: number | 'all'): Promise<num
 }
 
 const hourly = { 'autopurge.purgeInterval': 1, 'history.retainHours': 1 };
-
-async function word(port: number, text: string): Promise<string> {
-  const socket = connect(port, '127.0.0.1');
-  let answer = '';
-  socket.on('data', (chunk: Buffer) => (answer += chunk.toString()));
-  socket.write(text);
-  await once(socket, 'close');
-  return answer;
-}
 
 async function admitted({ port }: RunningServer): Promise<number> {
   const clients = await Promise.allSettled([1, 2, 3].map(() => WireClient.open(port)));
@@ -253,7 +245,7 @@ export const processProofs: Proofs = {
 
   fourLetterWhitelist: proof(
     { 'ruok,stat': 'imok', '*': 'imok', stat: 'ruok is not executed because it is not in the whitelist.\n' },
-    alone(({ port }) => word(port, 'ruok')),
+    alone(({ port }) => fourLetter(port, 'ruok')),
   ),
   adminEnabled: proof(
     { true: 1, false: 0 },

@@ -12,8 +12,6 @@ export async function running(settings: FlatSettings, look: Look, dir: string): 
   const all = {
     dataDir: 'DIR/data',
     clientPort: 0,
-    tickTime: 500,
-    syncLimit: 120,
     maxSessionTimeout: 300_000,
     preAllocSize: 0,
     'autopurge.purgeInterval': 0,

@@ -49,8 +49,8 @@ async function usesApachePassword(settings: FlatSettings): Promise<boolean[]> {
   await using running = await started(settings);
   const { sessionId, password: given } = await running.client();
   const password = apachePassword(sessionId as SessionId);
-  const thief = await WireClient.open(running.server.port, { sessionId, password });
-  return [Buffer.from(password).equals(given), thief.sessionId === sessionId];
+  const resumes = await WireClient.resumes(running.server.port, { sessionId, password });
+  return [Buffer.from(password).equals(given), resumes];
 }
 
 export const saslProofs: Proofs = {

@@ -216,7 +216,7 @@ describe('a learner that floods the leader', () => {
       }
     }
     const open = outsiders.filter(({ isClosed }) => !isClosed).length;
-    expect(open * 2 * part.length).toBeLessThanOrEqual(admissionLimits.unfinishedBytesMax);
+    expect(open * 2 * part.length).toBeLessThanOrEqual(96 << 20);
     expect(open).toBeGreaterThan(2);
   });
 

@@ -1,21 +1,20 @@
 // `corral session why` and `corral config` with real server and client processes. The verdict must identify which
 // process was suspended or killed.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { promisify } from 'node:util';
 import type { SessionEnd, SessionView, Verdict } from '@corral/api';
 import { formatSessionId } from '@corral/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { WireClient } from './wire.ts';
+import { WireClient } from '../server/wire.ts';
 import { Ensemble } from '../../harness/ensemble.ts';
 import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
-import { clientAt, quick } from './members.ts';
-import { corral as corralPath } from '../../harness/places.ts';
+import { clientAt, quick } from '../server/members.ts';
+import { runLine } from '../cli/corral.ts';
 
-const timeoutMs = 6000;
+const timeoutMs = 4000;
 const clientUrl = new URL('../../../packages/client/dist/index.js', import.meta.url).href;
 
 let ensemble: Ensemble;
@@ -23,8 +22,7 @@ let leader: Server;
 const clients: ChildProcess[] = [];
 
 beforeAll(async () => {
-  // Long limits keep a suspended follower in the ensemble, and avoid elections on a busy machine.
-  const settings = { 'admin.enableServer': true, 'admin.serverPort': 0, syncLimit: 240, initLimit: 240 };
+  const settings = { 'admin.enableServer': true, 'admin.serverPort': 0 };
   ensemble = await Ensemble.prepare(3, quick(settings));
   await ensemble.start();
   leader = await ensemble.whole();
@@ -39,7 +37,9 @@ const adminOf = (member: Server): string => /"urls":\["http:\/\/([^"]+)"/.exec(m
 
 async function corral(...args: string[]): Promise<string> {
   const admin = ['--admin', ensemble.members.map(adminOf).join(), '--timeout', '300s'];
-  return (await promisify(execFile)(process.execPath, [corralPath, ...args, ...admin])).stdout;
+  const { code, out, err } = await runLine([...args, ...admin], {}, { CORRAL_CONFIG: `${ensemble.dir}/contexts.json` });
+  expect(code, err).toBe(0);
+  return out;
 }
 
 const why = async (id: string) =>
