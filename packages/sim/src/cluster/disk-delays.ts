@@ -4,14 +4,19 @@
 const epochWriteOperations = 10;
 
 export class DiskDelays {
-  /** The longest time that the disk has taken for as many operations in a row as an epoch write has. */
+  /** The longest delay of a write of acceptedEpoch, or of the operations that it waited for. */
   epochWriteMs = 0;
   readonly #recent: number[] = [];
   #sumMs = 0;
+  #operationsLeft = 0;
+
+  epochWriteBegins(): void {
+    this.#operationsLeft = epochWriteOperations;
+  }
 
   add(ms: number): void {
     this.#sumMs += ms;
     if (this.#recent.push(ms) > epochWriteOperations) this.#sumMs -= this.#recent.shift()!;
-    this.epochWriteMs = Math.max(this.epochWriteMs, this.#sumMs);
+    if (this.#operationsLeft-- > 0) this.epochWriteMs = Math.max(this.epochWriteMs, this.#sumMs);
   }
 }

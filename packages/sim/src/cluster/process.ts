@@ -85,7 +85,12 @@ export class SimProcess implements EndOwner, Time {
     const { knobs, auditor } = world;
     if (knobs.threads > 0)
       this.#threads = new SimThreads(world, this, world.random.stream(`threads ${owner.sid} ${world.queue.now}`));
-    this.#storage = new SimStorage(new PlainFiles(owner.disk), (change) => this.#schedule(change), world.queue);
+    this.#storage = new SimStorage(
+      new PlainFiles(owner.disk),
+      (change) => this.#schedule(change),
+      world.queue,
+      owner.diskDelays,
+    );
     this.#configs = new ConfigFiles(this.#storage.files, dataDir);
     const disk = new Disk(this.#storage, historyDirs);
     if (knobs.diskBudgetBytes > 0)

@@ -6,6 +6,7 @@ import { dataDir, keptDir } from '../base/addresses.ts';
 import type { SimDisk } from '../disk/disk.ts';
 import type { EventQueue } from '../events.ts';
 import type { Knobs } from '../knobs/knobs.ts';
+import type { DiskDelays } from './disk-delays.ts';
 
 export class SimStorage extends PlainStorage {
   /** Extra time for the fsync of the next snapshot. Other operations overtake it, as with a separate `dataLogDir`. */
@@ -13,13 +14,16 @@ export class SimStorage extends PlainStorage {
   /** When the last delayed fsync ends. */
   delayedUntil = 0;
   readonly #queue: EventQueue;
+  readonly #delays: DiskDelays;
 
-  constructor(files: PlainFiles, schedule: Schedule, queue: EventQueue) {
+  constructor(files: PlainFiles, schedule: Schedule, queue: EventQueue, delays: DiskDelays) {
     super(files, schedule);
     this.#queue = queue;
+    this.#delays = delays;
   }
 
   override create(path: string): Task<NewFile> {
+    if (path.includes('/acceptedEpoch')) this.#delays.epochWriteBegins();
     const [create, ms] = [super.create(path), this.snapshotDelayMs];
     if (ms === 0 || !path.includes('/snapshot.')) return create;
     this.snapshotDelayMs = 0;
