@@ -77,7 +77,7 @@ function begin(name) {
   const before = resumes && existsSync(file) ? readFileSync(file, 'utf8') : undefined;
   // A new seed would hide the failure that is being fixed.
   seeds[name] = env.SEED ?? (tier === 'full' ? before?.split(' ')[0] : undefined) ?? newSeed;
-  const inputs = [seeds[name], env.LONG, env.SERVER, hashOfInputs(name, files)].join(' ');
+  const inputs = [seeds[name], hashOfInputs(name, files)].join(' ');
   if (inputs === before && hasPassed(name)) return false;
   mkdirSync(dir, { recursive: true });
   rmSync(join(dir, name), { force: true });

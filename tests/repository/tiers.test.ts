@@ -67,6 +67,7 @@ test("a part depends on the product and on what its tests use, but not on docs o
   };
   const others = ['README.md', 'docs/a.svg', 'packages/core/src/a.test.ts', 'tests/faults/handover.test.ts'];
   others.push('tests/integration/cli/b.ts', 'tests/integration/cli/b.test.ts', 'tests/browser/a.png');
+  others.push('bench/a.ts', 'packages/sim/mutants/a.patch', 'packages/core/src/testing/a.ts', 'tests/tiers.mjs');
   const all = new Map([...Object.entries(own), ...others.map((file) => [file, ''] as const)]);
   expect(inputsOf('faults', all)).toEqual(Object.keys(own));
   expect(inputsOf('docs', all)).toContain('README.md');

@@ -8,9 +8,13 @@ import { partOf, parts } from '../../tests/tiers.mjs';
 
 const doc = /^(docs|changes|bench\/results)\/|\.md$/;
 const test = /\.test\.(ts|mjs)$/;
-const support = /^tests\/(?!harness\/).*\//;
+/** Code and data of tests, apart from the harness. */
+const support =
+  /^(tests\/(?!harness\/).*\/|bench\/|packages\/\w+\/(test\/|mutants\/|corpus\.json|src\/(.*\/)?testing\/))|\.transcript$/;
 /** An import, or the path of a child program or an asset. */
-const reference = /(?<=['`])(\.\.?|tests)\/[\w./-]+/g;
+const reference = /(?<=['`])(\.\.?|tests|bench|packages)\/[\w./-]+/g;
+/** An environment variable that sizes or selects tests. */
+const variable = /(?<=sized\('|\benv\.)(?!PATH\b)[A-Z_]+/g;
 
 /** The content of each file that git tracks or would add. Empty outside a repository. */
 export function readCheckout() {
@@ -37,18 +41,22 @@ export function inputsOf(part, files) {
   // The name of a data file may be computed, so all of them count below the directory of a used file.
   const dirs = [...used]
     .map((path) => posix.join(files.has(path) ? posix.dirname(path) : path, '/'))
-    .filter((dir) => support.test(dir));
+    .filter((dir) => support.test(dir) || dir.endsWith('/scenarios/'));
   return all.filter((path) => {
     if (isRead(path)) return true;
-    if (doc.test(path)) return false;
+    if (doc.test(path) || path === 'tests/tiers.mjs') return false;
     if (test.test(path) || (support.test(path) && path.endsWith('.ts'))) return used.has(path);
-    return !support.test(path) || dirs.some((dir) => path.startsWith(dir));
+    return !support.test(path) || used.has(path) || dirs.some((dir) => path.startsWith(dir));
   });
 }
 
-/** @param {string} part @param {ReadonlyMap<string, string>} files */
+/** Includes the part's row and its variables. @param {string} part @param {ReadonlyMap<string, string>} files */
 export function hashOfInputs(part, files) {
-  const hash = createHash('sha1');
-  for (const path of inputsOf(part, files)) hash.update(`${path}\0${files.get(path)}\0`, 'latin1');
+  const hash = createHash('sha1').update(JSON.stringify(parts[part]));
+  for (const path of inputsOf(part, files)) {
+    const text = files.get(path) ?? '';
+    const values = path.startsWith('tests/') ? text.match(variable)?.map((name) => process.env[name]) : [];
+    hash.update([path, text, values, ''].join('\0'), 'latin1');
+  }
   return hash.digest('hex');
 }

@@ -49,7 +49,8 @@ test('--resume repeats only the parts that failed or changed, with their seed', 
   expect(end).toBe('1: 1 passed, 1 failed');
   for (const file of ['README.md', 'tests/fuzz/client/a.test.ts']) write(file, 'edited');
   expect(resume()).toMatchObject({ end: '0: 2 passed, 0 failed', ran: 'fuzz', seed });
-  write('tests/faults/a.test.ts', 'edited');
+  write('tests/faults/a.test.ts', "sized('KILLS')");
+  expect(resume({ KILLS: '0' }).ran).toBe('faults');
   expect(resume().ran).toBe('faults');
   write('packages/core/src/a.ts', 'edited');
   expect(resume().ran).toBe('fuzz faults');
