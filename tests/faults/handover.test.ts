@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Ensemble } from '../harness/ensemble.ts';
 import { startEnsemble } from '../harness/fixtures.ts';
-import { sampled, sized } from '../harness/tier.ts';
+import { sized } from '../harness/tier.ts';
 import { until } from '../harness/wait.ts';
 import { Workload, endpointsOf } from '../harness/workload/workload.ts';
 
@@ -26,12 +26,10 @@ async function epochOf(ensemble: Ensemble): Promise<bigint> {
   return BigInt(zxid) >> 32n;
 }
 
-test.each(
-  sampled([
-    { cause: 'the admin command', settings: {}, trigger: handOver },
-    { cause: 'a zxid rollover', settings: { 'leader.epochTxnsMax': 1000 }, trigger: undefined },
-  ]),
-)(`${times} handovers by $cause`, async ({ cause, settings, trigger }) => {
+test.each([
+  { cause: 'the admin command', settings: {}, trigger: handOver },
+  { cause: 'a zxid rollover', settings: { 'leader.epochTxnsMax': 1000 }, trigger: undefined },
+])(`${times} handovers by $cause`, async ({ cause, settings, trigger }) => {
   const ensemble = await startEnsemble(3, { settings });
   const workload = new Workload(endpointsOf(ensemble.members), { clients: 3, rate: 100, idle, sessionMs: 20_000 });
   onTestFinished(() => workload.close());

@@ -7,13 +7,11 @@ import { noAdmin } from '../suite.ts';
 import { Rolling } from './rolling.ts';
 import { peers, writeKinds } from './steps.ts';
 
-const back = isFull ? ' and goes back' : '';
-
-test.each(isFull ? peers : ['apache'])(`replaces %s${back}, losing no write or session`, async (peer) => {
+test.each(isFull ? peers : ['apache'])('replaces %s and goes back, losing no write or session', async (peer) => {
   const ensemble = await startEnsemble(3, { kind: peer, portInLine: true, settings: noAdmin });
   await writeKinds(ensemble.member(1));
   const rolling = await Rolling.begin(ensemble);
   await rolling.replaceWith(kindUnderTest);
-  if (isFull) await rolling.replaceWith(peer);
+  await rolling.replaceWith(peer, isFull ? 3 : 1);
   await rolling.end();
 });

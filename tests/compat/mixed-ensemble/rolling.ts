@@ -27,9 +27,9 @@ export class Rolling {
   }
 
   /** Replaces the followers first and the leader last, as the guide recommends. */
-  async replaceWith(kind: string): Promise<void> {
+  async replaceWith(kind: string, count = Infinity): Promise<void> {
     const leader = await this.#ensemble.leader();
-    for (const member of [...this.#ensemble.others(leader), leader]) {
+    for (const member of [...this.#ensemble.others(leader), leader].slice(0, count)) {
       await step(`server ${member.sid} becomes ${kind}`, async () => {
         member.kind = kind;
         await member.restart();

@@ -70,7 +70,7 @@ test(`the recipes keep their guarantees through ${faults} faults`, async () => {
       await server.start();
     } else {
       worker.kill('SIGSTOP');
-      await sleep(sessionTimeout * random.pick([0.4, 1.6]));
+      await sleep(sessionTimeout * random.pick([0.4, 2.2]));
       worker.kill('SIGCONT');
     }
   }

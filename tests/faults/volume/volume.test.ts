@@ -59,7 +59,7 @@ it.each(sampled([{}, { 'autopurge.snapRetainCount': 10 }]))(
   },
 );
 
-it.runIf(isFull)('keeps a small log volume from filling', async () => {
+it('keeps a small log volume from filling', async () => {
   const scene = new SmallServer({ log: 32 });
   await scene.start({ dataLogDir: join(scene.dir, 'log') });
   await scene.write(96);

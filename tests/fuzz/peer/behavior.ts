@@ -5,6 +5,8 @@ export interface Behavior {
   readonly name: string;
   /** Runs until `place.isOver()`. */
   readonly act: (place: ActPlace) => Promise<unknown>;
+  /** Duration, if it must outlast a timeout. */
+  readonly actMs?: number;
   /** Expected line in the leader's log. */
   readonly expectedLog?: RegExp;
   /** Whether clients write large values meanwhile. */

@@ -31,7 +31,8 @@ async function survive(ensemble: Ensemble, failover: (leader: Server, rest: Serv
 test.each(named(isFull ? hostileVoters : []))('an election while a peer %s', async (_, row) => {
   const ensemble = await startTarget();
   await survive(ensemble, async (leader, rest) => {
-    const { end } = await act(row, ensemble, 10_000);
+    // Longer than initLimit, so that it also disturbs a second attempt.
+    const { end } = await act(row, ensemble, 25_000);
     await sleep(canvassMs);
     await leader.stop('SIGKILL');
     await Promise.all([serving(ensemble, rest), end]);

@@ -152,6 +152,8 @@ export const hostileLearners: readonly Behavior[] = [
   },
   {
     name: 'joins with the id of a connected follower',
+    // The follower has two ticks to show that it is alive.
+    actMs: 10_000,
     expectedLog: /two servers may have this id/,
     act: keepsSending(
       (place, at) => ({ sid: place.followers[at % 2], type: packet.followerInfo }),

@@ -31,7 +31,7 @@ test.each(rows.map((row) => [row.name, row] as const))('a peer %s', async (_, ro
   const marks = members.map((member) => member.logText(0).length);
   const growths = members.map(watchMemory);
 
-  const { end } = await act(row, ensemble, 2500);
+  const { end } = await act(row, ensemble, row.actMs ?? 2500);
   await end;
   for (const bystander of bystanders) await bystander.check();
   expect((await serving(ensemble)).sid).toBe(leader.sid);

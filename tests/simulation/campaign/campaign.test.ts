@@ -36,5 +36,5 @@ test('runs with client threads break no rule', async () => {
 });
 
 test.runIf(isFull)('a power loss after any disk operation breaks no rule', async () => {
-  await campaign(seed, sized('POWER_LOSS_SEEDS', { ci: 1, full: 4 }), { kind: 'points' });
+  await campaign(seed, sized('POWER_LOSS_SEEDS', { ci: 0, full: 4 }), { kind: 'points' });
 });
