@@ -1,5 +1,5 @@
 // A vite plugin that leads a test's imports to the compiled packages, which Node then loads itself. Vite's own loader
-// reads every import through a getter, which makes the core two to three times slower.
+// reads every import through a getter, which slows the core down.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

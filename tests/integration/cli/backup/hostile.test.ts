@@ -175,7 +175,7 @@ describe('a server', () => {
     const clock = problem === 'no answer within' ? virtualTime() : undefined;
     const admin = await liar(scene, command, (answer, response) => {
       lie(answer, response);
-      // The timeout expires once the first bytes have arrived.
+      // The delay lets the first bytes arrive. If they are late, the wait for the headers times out instead.
       setTimeout(() => void clock?.advance(1000), 500);
     });
     const args = ['--snapshot-every', '1ms', '--timeout', problem === 'no answer within' ? '1s' : '5m'];
