@@ -93,9 +93,9 @@ async function runInTurn() {
 
 async function runTogether() {
   const quick = open.filter((name) => parts[name].tier === 'quick');
-  await runParts(quick);
   const rest = open.filter((name) => !quick.includes(name));
-  if (rest.length > 0) await useShippedNode();
+  // The quick tier has started with the present PATH before the download changes it.
+  await Promise.all([runParts(quick), rest.length > 0 && useShippedNode()]);
   const beside = rest.filter((name) => !parts[name].alone);
   const commands = beside.filter((name) => parts[name].command).map((name) => [name]);
   await Promise.all([...commands, beside.filter((name) => parts[name].paths)].map(runParts));

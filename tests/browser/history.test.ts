@@ -5,6 +5,7 @@ import { connect } from '@corral/client';
 import { beforeAll, expect } from 'vitest';
 import { open, shared, test } from './fixtures.ts';
 import type { Tab } from './tab.ts';
+import { isFull } from '../harness/tier.ts';
 
 beforeAll(async () => {
   const ada = `digest:ada:${createHash('sha1').update('ada:secret').digest('base64')}`;
@@ -47,37 +48,37 @@ test('six clicks delete a subtree, show who did it, and restore it', async ({ zk
   expect(await page.evaluate('window.clicks')).toBe(6);
 });
 
-test('a deleted subtree is found among consumed jobs, and comes back below its recreated top', async ({
-  server,
-  zk,
-}) => {
-  for (const path of ['/mail', '/mail/jobs', '/mail/rules', '/mail/rules/spam']) await zk.create(path, 'old');
-  await using worker = await connect(server.connectString, { name: 'worker' });
-  await using operator = await connect(server.connectString, { name: 'operator' });
-  for (let left = 60; left > 0; left--)
-    await worker.delete((await zk.create('/mail/jobs/j-', '', { mode: 'persistentSequential' })).path);
-  await operator.deleteTree('/mail');
-  await zk.create('/mail', 'new');
-  const tab = await open('tree?path=/mail&view=history');
-  await tab.sees('Restoring needs the write capability');
-  await tab.logIn('ada', 'secret');
-  await tab.sees(/operator.*consumed children.*60.*worker/, '.deletions');
-  await tab.screenshot('deletions');
-  await tab.page.getByLabel('Client or session').fill('operator');
-  await tab.page.keyboard.press('Enter');
-  await tab.page.getByText('consumed children').waitFor({ state: 'detached' });
-  await tab.button('Restore /mail').click();
-  await tab.sees('Left out, as consumed by the application: 60', 'dialog');
-  await tab.screenshot('recovery');
-  await tab.button('Include').click();
-  await tab.sees('create: 63', 'dialog');
-  await tab.button('Leave out').first().click();
-  await tab.sees('create: 3', 'dialog');
-  await tab.accessible();
-  await confirm(tab, 'Restore');
-  expect([await zk.getText('/mail'), await zk.getText('/mail/rules/spam')]).toEqual(['new', 'old']);
-  expect((await zk.children('/mail/jobs')).children).toEqual([]);
-});
+test.runIf(isFull)(
+  'a deleted subtree is found among consumed jobs, and comes back below its recreated top',
+  async ({ server, zk }) => {
+    for (const path of ['/mail', '/mail/jobs', '/mail/rules', '/mail/rules/spam']) await zk.create(path, 'old');
+    await using worker = await connect(server.connectString, { name: 'worker' });
+    await using operator = await connect(server.connectString, { name: 'operator' });
+    for (let left = 60; left > 0; left--)
+      await worker.delete((await zk.create('/mail/jobs/j-', '', { mode: 'persistentSequential' })).path);
+    await operator.deleteTree('/mail');
+    await zk.create('/mail', 'new');
+    const tab = await open('tree?path=/mail&view=history');
+    await tab.sees('Restoring needs the write capability');
+    await tab.logIn('ada', 'secret');
+    await tab.sees(/operator.*consumed children.*60.*worker/, '.deletions');
+    await tab.screenshot('deletions');
+    await tab.page.getByLabel('Client or session').fill('operator');
+    await tab.page.keyboard.press('Enter');
+    await tab.page.getByText('consumed children').waitFor({ state: 'detached' });
+    await tab.button('Restore /mail').click();
+    await tab.sees('Left out, as consumed by the application: 60', 'dialog');
+    await tab.screenshot('recovery');
+    await tab.button('Include').click();
+    await tab.sees('create: 63', 'dialog');
+    await tab.button('Leave out').first().click();
+    await tab.sees('create: 3', 'dialog');
+    await tab.accessible();
+    await confirm(tab, 'Restore');
+    expect([await zk.getText('/mail'), await zk.getText('/mail/rules/spam')]).toEqual(['new', 'old']);
+    expect((await zk.children('/mail/jobs')).children).toEqual([]);
+  },
+);
 
 test('a change shows its client and diff, and a restore never overwrites an unseen write', async ({ server, zk }) => {
   await zk.create('/config', '{"host":"a","pool":20}');
@@ -100,7 +101,7 @@ test('a change shows its client and diff, and a restore never overwrites an unse
   expect(await zk.getText('/config')).toBe('{"host":"a","pool":20}');
 });
 
-test('a subtree returns to the moment before a change', async ({ zk }) => {
+test.runIf(isFull)('a subtree returns to the moment before a change', async ({ zk }) => {
   for (const path of ['/app', '/app/a', '/app/b']) await zk.create(path, 'good');
   await zk.delete('/app/a');
   await zk.set('/app/b', 'bad');
@@ -122,7 +123,7 @@ test('a missing node leads to its history, which hides masked data', async ({ zk
   expect(await tab.page.content()).not.toContain('hunter2');
 });
 
-test('a restore names the parents that have reused sequence numbers', async ({ zk }) => {
+test.runIf(isFull)('a restore names the parents that have reused sequence numbers', async ({ zk }) => {
   const takeId = async () => zk.delete((await zk.create('/ids/n-', '', { mode: 'ephemeralSequential' })).path);
   await zk.ensurePath('/ids/config');
   await takeId();

@@ -7,6 +7,7 @@ import { run } from '../harness/process.ts';
 import { eventually } from '../harness/wait.ts';
 import { open, test } from './fixtures.ts';
 import type { Tab } from './tab.ts';
+import { isFull } from '../harness/tier.ts';
 
 const field = (tab: Tab, name: string) => tab.page.getByRole('dialog').getByRole('textbox', { name, exact: true });
 const press = (tab: Tab, name: string) => tab.page.getByRole('dialog').getByRole('button', { name }).click();
@@ -30,7 +31,7 @@ test('a write by the CLI appears without any help of a clock', async ({ server, 
   await tab.page.getByRole('treeitem', { name: 'child' }).waitFor({ state: 'detached' });
 });
 
-test('data is shown in the format that fits, beside watchers and quota', async ({ zk }) => {
+test.runIf(isFull)('data is shown in the format that fits, beside watchers and quota', async ({ zk }) => {
   const shown = {
     json: ['{"id":12345678901234567890,"tags":["a",null],"more":{}}', '12345678901234567890'],
     properties: ['# pool\nsize=10\nurl = jdbc:db', 'jdbc:db'],
@@ -80,28 +81,31 @@ test('the editor formats JSON, locates an error, and shows a diff before it save
   expect(await zk.getText('/config')).toBe('{"id":12345678901234567890,"replicas":5}');
 });
 
-test('two tabs that edit one node meet in the conflict dialog, and a merge keeps both changes', async ({ zk }) => {
-  await zk.create('/both', 'host=a\r\nport=1\r\nuser=u\r\nmode=fast');
-  const [first, second] = [await open('tree?path=/both'), await open('tree?path=/both')];
-  for (const tab of [first, second]) await tab.button('Edit').click();
-  await first.edit('host=b\nport=1\nuser=u\nmode=safe');
-  await second.edit('host=a\nport=1\nuser=u\nmode=slow');
-  await first.save();
-  await closed(first);
-  await second.save();
-  await second.sees('Someone else changed this node');
-  expect(await second.page.locator('.diff ins').allInnerTexts()).toEqual(['host=b', 'mode=safe', 'mode=slow']);
-  expect((await zk.exists('/both'))!.version).toEqual(1);
-  await second.accessible();
-  await second.screenshot('tree-conflict');
-  await press(second, 'Merge and review');
-  await second.sees('Resolve the parts');
-  const draft = await second.draft();
-  await second.edit(draft.replace(/<{7}[^]*/, 'mode=slow'));
-  await second.save();
-  await closed(second);
-  expect(await zk.getText('/both')).toEqual('host=b\r\nport=1\r\nuser=u\r\nmode=slow');
-});
+test.runIf(isFull)(
+  'two tabs that edit one node meet in the conflict dialog, and a merge keeps both changes',
+  async ({ zk }) => {
+    await zk.create('/both', 'host=a\r\nport=1\r\nuser=u\r\nmode=fast');
+    const [first, second] = [await open('tree?path=/both'), await open('tree?path=/both')];
+    for (const tab of [first, second]) await tab.button('Edit').click();
+    await first.edit('host=b\nport=1\nuser=u\nmode=safe');
+    await second.edit('host=a\nport=1\nuser=u\nmode=slow');
+    await first.save();
+    await closed(first);
+    await second.save();
+    await second.sees('Someone else changed this node');
+    expect(await second.page.locator('.diff ins').allInnerTexts()).toEqual(['host=b', 'mode=safe', 'mode=slow']);
+    expect((await zk.exists('/both'))!.version).toEqual(1);
+    await second.accessible();
+    await second.screenshot('tree-conflict');
+    await press(second, 'Merge and review');
+    await second.sees('Resolve the parts');
+    const draft = await second.draft();
+    await second.edit(draft.replace(/<{7}[^]*/, 'mode=slow'));
+    await second.save();
+    await closed(second);
+    expect(await zk.getText('/both')).toEqual('host=b\r\nport=1\r\nuser=u\r\nmode=slow');
+  },
+);
 
 test('a write between the last look and the save is a conflict too', async ({ zk }) => {
   await zk.create('/race', 'base');

@@ -3,6 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { runScenario } from '@corral/sim';
+import { isFull } from '../../../tests/harness/tier.ts';
 
 const directory = new URL('../scenarios/', import.meta.url);
 const names = readdirSync(directory)
@@ -12,7 +13,10 @@ const names = readdirSync(directory)
 
 const read = (file: string): string => readFileSync(new URL(file, directory), 'utf8');
 
-test.each(names)('%s passes and matches its transcript', async (name) => {
+/** These repeat a long script for each of many points of interruption. */
+const long = /^(A03|A16|A21-interrupted-replacement|A26|A31-interrupted|A51-proposed-twice|power-fails)/;
+
+test.each(names.filter((name) => isFull || !long.test(name)))('%s passes and matches its transcript', async (name) => {
   const { failure, transcript } = runScenario(read(`${name}.scenario`));
   expect(failure).toBeUndefined();
   await expect(transcript).toMatchFileSnapshot(`../scenarios/${name}.transcript`);

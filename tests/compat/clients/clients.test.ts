@@ -3,7 +3,7 @@
 import { beforeAll, describe, test } from 'vitest';
 import { Ensemble } from '../../harness/ensemble.ts';
 import { Server } from '../../harness/server.ts';
-import { isFull, kindUnderTest } from '../../harness/tier.ts';
+import { isFull, kindUnderTest, sampled } from '../../harness/tier.ts';
 import { closeAfterSuite, noAdmin } from '../suite.ts';
 import { cliMt } from './c/cli.ts';
 import { drive } from './driver.ts';
@@ -23,7 +23,7 @@ const options = { kind: kindUnderTest, settings: noAdmin };
 
 /** The clients share the servers: each has its own subtree. */
 function clientTests(target: () => Promise<Server>): void {
-  test.each(programs)('$name', async ({ build, file, checks, host = '' }) => {
+  test.each(sampled(programs, 4))('$name', async ({ build, file, checks, host = '' }) => {
     const command = await build(`clients/${file}`);
     const server = await target();
     await drive(server, withArgs(command, `${host}${server.port}`), checks);

@@ -25,6 +25,7 @@ import { startServer } from '../../../packages/server/src/lifecycle/start-server
 import { Logger } from '../../../packages/server/src/logging/logger.ts';
 import { TestEnsemble } from './serving-ensemble.ts';
 import { WireClient } from './wire.ts';
+import { isFull } from '../../harness/tier.ts';
 
 const line = (sid: number): string => `server.${sid}=h${sid}:1:2;2181\n`;
 const lines = (...sids: number[]): string => sids.map(line).join('');
@@ -246,13 +247,13 @@ function* cases(count: number, from: Case, names = Object.keys(parts) as Part[])
 it('with conflicting files, a server never serves alone, loses no data, and gives advice', () => {
   const broken = new Map<string, string[]>();
   const all = new Map(
-    sound.flatMap((from) => [...cases(2, from)]).map((what) => [Object.values(what).join(', '), what]),
+    sound.flatMap((from) => [...cases(isFull ? 2 : 1, from)]).map((what) => [Object.values(what).join(', '), what]),
   );
   for (const [name, what] of all) {
     const rule = brokenRule(what)?.replaceAll(dir, '');
     if (rule !== undefined) broken.set(rule, [...(broken.get(rule) ?? []), name]);
   }
-  expect(all.size).toBeGreaterThan(1000);
+  expect(all.size).toBeGreaterThan(isFull ? 1000 : 100);
   expect([...broken].map(([rule, found]) => `${rule} (${found.length}): ${found.slice(0, 3).join(' | ')}`)).toEqual([]);
   for (const what of sound) expect(start(lay(what)).kind).not.toBe('refused');
 });

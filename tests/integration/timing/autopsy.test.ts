@@ -13,6 +13,7 @@ import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, quick } from '../server/members.ts';
 import { runLine } from '../cli/corral.ts';
+import { isFull } from '../../harness/tier.ts';
 
 const timeoutMs = 4000;
 const clientUrl = new URL('../../../packages/client/dist/index.js', import.meta.url).href;
@@ -133,7 +134,7 @@ it('changes the log level of every member, and shows where one differs', async (
   await until(() => leader.logText().includes('"level":"debug"') && leader.logText().includes('session moved here'));
 });
 
-it('names the election when the leader is killed under a client that knows no other server', async () => {
+it.runIf(isFull)('names the election when the leader is killed under a client that knows no other server', async () => {
   const { id } = await clientOf(leader, '/orphan');
   await leader.stop('SIGKILL');
   const next = await ensemble.whole();

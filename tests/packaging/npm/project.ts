@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished } from 'vitest';
+import { root } from '../../harness/places.ts';
 import { freePort } from '../../harness/ports.ts';
 import { run } from '../../harness/process.ts';
 import { startUntil } from '../background.ts';
@@ -28,6 +29,16 @@ export function emptyProject(): string {
   writeFileSync(join(dir, 'package.json'), '{ "private": true }');
   afterAll(() => rmSync(dir, { recursive: true, force: true }));
   return dir;
+}
+
+/** Makes npm prefer the versions in the repository's lock file. It still installs only what the project depends on. */
+export function lockDependencies(dir: string): void {
+  const { lockfileVersion, packages } = JSON.parse(read(root, 'package-lock.json'));
+  const foreign = Object.entries(packages as object).filter(
+    ([path, { link }]) => path.startsWith('node_modules/') && !link,
+  );
+  const lock = { lockfileVersion, packages: { '': {}, ...Object.fromEntries(foreign) } };
+  writeFileSync(join(dir, 'package-lock.json'), JSON.stringify(lock));
 }
 
 export interface DevServer extends Background {

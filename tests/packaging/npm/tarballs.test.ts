@@ -8,8 +8,9 @@ import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { run } from '../../harness/process.ts';
 import { expectKerberosLogin } from '../kerberos.ts';
 import { expectReadmeLock } from './libraries.ts';
-import { emptyProject, expectConsole, expectRemoteConsole, npm, read, startDev } from './project.ts';
+import { emptyProject, expectConsole, expectRemoteConsole, lockDependencies, npm, read, startDev } from './project.ts';
 import { packages, packed } from './tarballs.ts';
+import { isFull } from '../../harness/tier.ts';
 
 /** About 1.5 times the actual sizes, so that only a packaging mistake fails. */
 const kilobytesMax = { client: 250, recipes: 170, testing: 3500, server: 3500, cli: 3400 };
@@ -20,6 +21,8 @@ const belongs =
 const [tarball, project] = [packed(), emptyProject()];
 
 test('the command serves the console and Kerberos, and the libraries take a lock', async () => {
+  // The locked versions are in npm's cache, and the same in every run. The full tier takes the newest, as a user does.
+  if (!isFull) lockDependencies(project);
   await npm(project, 'install', ...packages.map(tarball));
   // Among commands with different files, npx takes the one named like the package: hence the alias `cli`.
   const dev = await startDev(project, 'npx', '--offline', '--no-install', '@corral/cli');

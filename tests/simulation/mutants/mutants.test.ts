@@ -22,8 +22,8 @@ async function workerOf(name: string): Promise<SeedWorker> {
 }
 
 const mutants = mutantNames().map(describeMutant);
-/** Outside the full tier, these show that the checkers of commits, reads and bounds can fail. */
-const sample = ['early-ack', 'read-before-write', 'init-limit-times-five', 'tree-size-overstated'].map(describeMutant);
+/** Outside the full tier, these show that the checkers of commits and bounds can fail. */
+const sample = ['early-ack', 'init-limit-times-five'].map(describeMutant);
 
 test.each(mutants)('$name is described, and its patch applies', (mutant) => {
   const { name, rule } = mutant;

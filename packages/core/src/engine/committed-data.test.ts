@@ -12,6 +12,7 @@ import {
   stopAll,
   stoppedCluster,
 } from '../testing/stopped-cluster.ts';
+import { sampled } from '../../../../tests/harness/tier.ts';
 
 const serves = (node: ClusterNode, path: string) => node.zab.isServing && node.member.state.tree.find(path) >= 0;
 const allServe = (cluster: MemoryCluster, path: string) =>
@@ -35,7 +36,7 @@ function growing(isDeclaredNew: boolean) {
   return cluster;
 }
 
-describe.each([false, true])('a standalone server grows to three (initialize: %s)', (isDeclaredNew) => {
+describe.each(sampled([false, true]))('a standalone server grows to three (initialize: %s)', (isDeclaredNew) => {
   test('the empty servers wait for its quorum port, also after a restart', () => {
     const cluster = growing(isDeclaredNew);
     cluster.blocked.add(1);

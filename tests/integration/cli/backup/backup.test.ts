@@ -1,4 +1,4 @@
-// corral backup on a real server. Ensembles are in docs/backup.test.ts; S3, kill -9 and Apache in tests/packaging/backup.
+// corral backup on a real server. Ensembles are in docs/backup.full.test.ts; S3 and Apache in tests/packaging/backup.
 
 import { randomBytes } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -8,6 +8,7 @@ import { tempDir } from '../../../harness/fixtures.ts';
 import { eventually } from '../../../harness/wait.ts';
 import { corralBesideServer } from '../corral.ts';
 import type { Corral } from '../corral.ts';
+import { sampled } from '../../../harness/tier.ts';
 
 // Client and server share this thread. With coverage, a large request can block it beyond the default timeouts.
 const timeoutMs = 300_000;
@@ -53,7 +54,7 @@ it.each(['queue put /jobs @file', 'create /big @file', 'set / @file', 'txn file'
   },
 );
 
-it.each(['rm -r -y', 'cli deleteall'])('%s removes a child list above 4 MB', async (command) => {
+it.each(sampled(['rm -r -y', 'cli deleteall']))('%s removes a child list above 4 MB', async (command) => {
   await succeeds(
     usual,
     'import file /list',

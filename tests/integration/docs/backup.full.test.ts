@@ -14,7 +14,6 @@ import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { clientAt, quick, textAt } from '../server/members.ts';
 import { corral as program } from '../../harness/places.ts';
-import { isFull } from '../../harness/tier.ts';
 
 function runbookOf(page: string): { where: string; script: string }[] {
   const text = readFileSync(asset('docs/guide/operate', page), 'utf8');
@@ -91,7 +90,7 @@ it('the runbook restores an ensemble to a point in time, and a member that misse
   expect(await textAt(late, '/value')).toBe('good');
 });
 
-it.runIf(isFull)('a write that a leader has logged but not committed is never shipped', async () => {
+it('a write that a leader has logged but not committed is never shipped', async () => {
   const { ensemble, adminOf, backup, start } = await prepare(['readonlymode.enabled=true']);
   const leader = await start();
   const followers = ensemble.others(leader);
