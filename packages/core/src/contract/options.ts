@@ -29,6 +29,8 @@ export interface ReplicaOptions {
   readonly extendedTypes: boolean;
   readonly emulate353: boolean;
   readonly enforceQuota: boolean;
+  /** Size of the tree above which a leader refuses growth (pipeline/writes/tree-limit.ts); 0 or absent means no limit. */
+  readonly treeBytesMax?: number;
   /** Enables ClickHouse Keeper's extensions of the client protocol. */
   readonly keeperExtensions?: boolean;
   readonly skipAcl: boolean;
@@ -106,6 +108,7 @@ export type Tuning = Pick<
   | 'outputTotalBytesMax'
   | 'watchBytesMax'
   | 'watchTotalBytesMax'
+  | 'treeBytesMax'
   | 'snapCount'
   | 'snapBytes'
   | 'logBytesMax'

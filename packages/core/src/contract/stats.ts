@@ -36,6 +36,8 @@ export class ReplicaStats {
   authFailures = 0;
   /** Writes rejected because their transaction would exceed the size limit. */
   txnsTooLong = 0;
+  /** Writes refused because of `treeBytesMax`. */
+  growthRefused = 0;
   staleSessionsExpired = 0;
   sessionlessExpired = 0;
   connectionRequests = 0;

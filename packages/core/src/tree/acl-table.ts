@@ -4,6 +4,7 @@
 import type { Acl } from '@corral/protocol';
 import { ProtocolError, isOpenAcl, openAcl } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
+import { aclBytes } from './tree-size.ts';
 
 export const openAclId = -1;
 const idMax = 0x7fffffff;
@@ -14,13 +15,35 @@ interface Entry {
   references: number;
 }
 
-const keyOf = (acl: readonly Acl[]): string => JSON.stringify(acl.map((a) => [a.perms, a.id.scheme, a.id.id]));
+const isSame = (a: readonly Acl[], b: readonly Acl[]): boolean =>
+  a.length === b.length &&
+  a.every(({ perms, id }, at) => perms === b[at].perms && id.id === b[at].id.id && id.scheme === b[at].id.scheme);
 
 export class AclTable {
   readonly #byId = new Map<number, Entry>();
   readonly #byKey = new Map<string, number>();
+  /** Spares a delete from building the key of a stored ACL, which may have thousands of entries. */
+  readonly #keys = new Map<readonly Acl[], string>();
   #lastId = 0;
   readonly #expected = new Set<number>();
+  /** Most writes in a row have the same ACL, and comparing it is much cheaper than building its key. */
+  #last: Pick<Entry, 'acl' | 'key'> = { acl: [], key: '[]' };
+  /** The part of the tree's size that its ACLs take. */
+  bytes = 0;
+
+  /** Equal ACLs have equal keys. */
+  keyOf(acl: readonly Acl[]): string {
+    const stored = this.#keys.get(acl);
+    if (stored !== undefined) return stored;
+    if (!isSame(acl, this.#last.acl))
+      this.#last = { acl, key: JSON.stringify(acl.map((a) => [a.perms, a.id.scheme, a.id.id])) };
+    return this.#last.key;
+  }
+
+  referencesOf(key: string): number {
+    const id = this.#byKey.get(key);
+    return id === undefined ? 0 : this.#byId.get(id)!.references;
+  }
 
   get(id: number): readonly Acl[] {
     return id === openAclId ? openAcl : this.#byId.get(id)!.acl;
@@ -33,7 +56,7 @@ export class AclTable {
   /** Returns the id of an ACL, and adds a reference to it. */
   acquire(acl: readonly Acl[]): number {
     if (acl === openAcl || isOpenAcl(acl)) return openAclId;
-    const key = keyOf(acl);
+    const key = this.keyOf(acl);
     const known = this.#byKey.get(key);
     if (known !== undefined) {
       this.#byId.get(known)!.references++;
@@ -58,12 +81,14 @@ export class AclTable {
     invariant(entry !== undefined, 'an ACL must stay in the ACL table while a node refers to it');
     if (--entry.references > 0) return;
     this.#byId.delete(id);
+    this.#keys.delete(entry.acl);
+    this.bytes -= aclBytes(entry.acl);
     if (this.#byKey.get(entry.key) === id) this.#byKey.delete(entry.key);
   }
 
   /** Adds an ACL from a snapshot, without references yet. */
   load(id: number, acl: readonly Acl[]): void {
-    this.#add(id, acl, keyOf(acl), 0);
+    this.#add(id, acl, this.keyOf(acl), 0);
     this.#lastId = Math.max(this.#lastId, id);
   }
 
@@ -103,5 +128,7 @@ export class AclTable {
   #add(id: number, acl: readonly Acl[], key: string, references: number): void {
     this.#byId.set(id, { acl, key, references });
     this.#byKey.set(key, id);
+    this.#keys.set(acl, key);
+    this.bytes += aclBytes(acl);
   }
 }

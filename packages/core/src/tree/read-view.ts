@@ -12,6 +12,7 @@ import { ownerKind, sessionOfOwner, ttlOf } from './owner.ts';
 import type { OwnerKind, OwnerOptions } from './owner.ts';
 import { TreeDigest } from './tree-digest.ts';
 import type { NativeCrc32 } from './tree-digest.ts';
+import { nodeBytes } from './tree-size.ts';
 
 export interface TreeOptions extends OwnerOptions {
   readonly hashSeed: number;
@@ -45,6 +46,11 @@ export abstract class ReadView {
     this.nodes = new NodeStore(options.hashSeed);
     this.memory = this.nodes.memory;
     this.digest = new TreeDigest(this.nodes, options.crc32);
+  }
+
+  /** The size that `treeBytesMax` limits. */
+  get sizeBytes(): number {
+    return nodeBytes * this.count + this.dataBytes + this.acls.bytes;
   }
 
   // Finding nodes.

@@ -24,6 +24,7 @@ export interface Write {
   readonly txn: Txn;
   /** Paths whose pending state this write changed. */
   readonly touched: readonly string[];
+  readonly growth: Growth;
   /** Opcodes of a multi's parts, in order. */
   readonly partOpcodes: readonly number[] | undefined;
   readonly receivedAt: number;
@@ -34,6 +35,13 @@ export interface Write {
   readonly digest: DigestHalves | undefined;
   /** Size of this write's transaction in the log. */
   readonly bytes: number;
+}
+
+/** The net change that a write makes to the size of the tree. */
+export interface Growth {
+  bytes: number;
+  /** The change in references, by the key of the ACL. */
+  references: Map<string, number> | undefined;
 }
 
 /** A request that has to wait for the writes before it. The frame is a copy, at bytes[start, end). */

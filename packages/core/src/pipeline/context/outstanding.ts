@@ -8,6 +8,7 @@ import { invariant } from '../../base/invariant.ts';
 import type { ReadView } from '../../tree/read-view.ts';
 import { PendingDigest, hasWrapped } from './pending-digest.ts';
 import type { DigestedNode, Stamp, StoredOwner } from './pending-digest.ts';
+import { PendingSize, sizeOfNode } from './pending-size.ts';
 
 /** A node's state after the writes in flight. Each write changes its own copy, so a failed multi can be undone. */
 export interface PendingNode extends DigestedNode {
@@ -51,6 +52,7 @@ export interface EndOfSession {
 const reusedMax = 64;
 
 export class Outstanding {
+  readonly treeSize: PendingSize;
   readonly #tree: ReadView;
   readonly #changed = new ChurnMap<string, PendingNode>();
   /** Sessions with a closeSession in flight. Their nodes count as deleted, even without an entry in `#changed`. */
@@ -67,6 +69,7 @@ export class Outstanding {
 
   constructor(tree: ReadView, keepsDigest = false) {
     this.#tree = tree;
+    this.treeSize = new PendingSize(tree);
     this.#digest = keepsDigest ? new PendingDigest(tree) : undefined;
   }
 
@@ -87,6 +90,7 @@ export class Outstanding {
   /** Starts a request: its changes will belong to this zxid and have this time. */
   begin(zxid: Zxid, time: number): void {
     this.#stamp = { zxid, time };
+    this.treeSize.reset();
     this.#paths = [];
     if (this.#before.length <= reusedMax) return;
     this.#before = [];
@@ -102,6 +106,7 @@ export class Outstanding {
       else this.#changed.set(path, before);
     }
     this.#paths = [];
+    this.treeSize.reset();
   }
 
   /** Makes the changes of the current request final, and returns their paths. */
@@ -141,6 +146,8 @@ export class Outstanding {
 
   add(path: string, { data, owner, acl, storedOwner }: NewNode): void {
     const now = this.#stamp;
+    this.treeSize.add(sizeOfNode(path, data?.length ?? 0));
+    this.treeSize.refer(acl, 1);
     this.#put(path, {
       stamp: now,
       index: -1,
@@ -162,6 +169,8 @@ export class Outstanding {
   }
 
   remove(path: string, node: PendingNode): void {
+    this.treeSize.add(-sizeOfNode(path, node.dataLength));
+    this.treeSize.refer(node.acl, -1);
     const changed = this.#change(path, node);
     changed.exists = false;
     changed.children = 0;
@@ -178,6 +187,7 @@ export class Outstanding {
   }
 
   setData(path: string, node: PendingNode, version: number, data: Uint8Array | null): void {
+    this.treeSize.add((data?.length ?? 0) - node.dataLength);
     const changed = this.#change(path, node);
     changed.version = version;
     changed.dataLength = data?.length ?? 0;
@@ -186,6 +196,8 @@ export class Outstanding {
   }
 
   setAcl(path: string, node: PendingNode, aversion: number, acl: readonly Acl[]): void {
+    this.treeSize.refer(acl, 1);
+    this.treeSize.refer(node.acl, -1);
     const changed = this.#change(path, node);
     changed.aversion = aversion;
     changed.acl = acl;
@@ -238,6 +250,7 @@ export class Outstanding {
       const parent = tree.parent(node);
       leaving.set(parent, (leaving.get(parent) ?? 0) + 1);
     }
+    this.treeSize.removeAll(going);
     this.#ending.add(session);
     for (const [node, count] of leaving) this.#leave(tree.path(node), count);
     for (const [path, node] of inFlight) {

@@ -8,7 +8,7 @@ import type { Context } from '../context/context.ts';
 import { isKeeperWrite, keeperMulti } from '../keeper-format/lowering.ts';
 import { isReserved, prepareSingle } from '../writes/prepare.ts';
 import type { Prepared, Requester } from '../writes/prepare.ts';
-import { findParts, multiOpcodes, withoutRules } from '../writes/prepare-multi.ts';
+import { failedAt, findParts, multiOpcodes, withoutRules } from '../writes/prepare-multi.ts';
 import type { PreparedMulti } from '../writes/prepare-multi.ts';
 import { conditionalWrites, noChange } from './conditions.ts';
 import { Subtrees } from './subtrees.ts';
@@ -52,16 +52,6 @@ function prepareAll(ctx: Context, by: Requester, body: JuteReader, opcode: numbe
       parts.push(part);
     }
   }
-  return { txn: { kind: 'multi', parts }, opcodes: requested };
-}
-
-/** A failed multi logs one error for each requested operation. */
-function failedAt(requested: readonly number[], failed: number, code: number): PreparedMulti {
-  const parts = requested.map((_, at): SingleTxn => ({
-    kind: 'error',
-    code: at < failed ? errorCodes.Ok : errorCodes.RuntimeInconsistency,
-  }));
-  parts[failed] = { kind: 'error', code };
   return { txn: { kind: 'multi', parts }, opcodes: requested };
 }
 

@@ -93,6 +93,23 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
   return { txn: { kind: 'multi', parts: txns }, opcodes: asked };
 }
 
+/** A failed multi logs one error for each requested operation. */
+export function failedAt(requested: readonly number[], failed: number, code: number): PreparedMulti {
+  const parts = requested.map((_, at): SingleTxn => ({
+    kind: 'error',
+    code: at < failed ? errorCodes.Ok : errorCodes.RuntimeInconsistency,
+  }));
+  parts[failed] = { kind: 'error', code };
+  return { txn: { kind: 'multi', parts }, opcodes: requested };
+}
+
+/** True for the operations of a multi that can grow the tree. */
+export const canGrow = (opcode: number): boolean =>
+  isPlainCreate(opcode) ||
+  opcode === opcodes.createContainer ||
+  opcode === opcodes.createTTL ||
+  opcode === opcodes.setData;
+
 /** All operations of a multi are checked against the same access rules, so none of them may change the rules. */
 export function withoutRules(part: Prepared): Prepared {
   const isChange = typeof part !== 'number' && part.kind !== 'check' && part.kind !== 'error';

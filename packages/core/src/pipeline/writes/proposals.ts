@@ -30,8 +30,9 @@ import type { SessionOwners } from '../connection/session-owners.ts';
 import type { Leading } from '../context/ordering.ts';
 import { isClientsDeleteContainer, isWrite, prepareReap, prepareSingle } from './prepare.ts';
 import type { Requester } from './prepare.ts';
-import { prepareMulti } from './prepare-multi.ts';
+import { canGrow, failedAt, prepareMulti } from './prepare-multi.ts';
 import { costs } from '../connection/work-budget.ts';
+import { TreeLimit } from './tree-limit.ts';
 import { WriteQueue } from './write-queue.ts';
 import type { PreparedMulti } from './prepare-multi.ts';
 import { clientOpcode, isKeeperWrite } from '../keeper-format/lowering.ts';
@@ -56,6 +57,7 @@ export class Proposals {
   readonly #leading: Leading;
   readonly #inFlight = new WriteQueue();
   readonly #ended = new EndedSessions();
+  readonly #limit: TreeLimit;
   #lastProposed: Zxid;
   #admittedAt = 0;
   /** Configuration that the current proposal will activate. */
@@ -65,6 +67,7 @@ export class Proposals {
     this.#parts = parts;
     this.#ctx = parts.ctx;
     this.#leading = leading;
+    this.#limit = new TreeLimit(parts.ctx);
     this.#lastProposed = leading.lastZxid;
   }
 
@@ -90,6 +93,7 @@ export class Proposals {
     const { options, outstanding } = this.#ctx;
     const { count, paths } = outstanding.endSession(id, options.closeSessionPaths ? listedBytesMax : -1);
     this.#ctx.work.spend(count * costs.ended);
+    this.#limit.closeAccount(id);
     // A session must close in one transaction, or a client that reconnects under the next leader could find half of its
     // locks gone. So a long path list is omitted, not split: every server knows the session's nodes.
     const txn: Txn = { kind: 'closeSession', paths };
@@ -208,6 +212,7 @@ export class Proposals {
     const prepared = prepareReap(this.#ctx, path);
     if (typeof prepared === 'number') return;
     if (this.#ctx.tree.ttlMs(this.#ctx.tree.find(path)) > 0) this.#ctx.stats.ttlNodesDeleted++;
+    this.#limit.deleted(path);
     this.#submit(undefined, 0, opcodes.deleteContainer, 0n as SessionId, prepared);
   }
 
@@ -220,12 +225,24 @@ export class Proposals {
       const prepare = opcode === opcodes.multi ? prepareMulti : this.#parts.prepareKeeperWrite;
       const { txn, opcodes: parts } = prepare(this.#ctx, by, body, opcode);
       const fitting = this.#fitting(txn);
-      this.#submit(connection, xid, clientOpcode(opcode), by.session, fitting, fitting === txn ? parts : []);
+      const asked = clientOpcode(opcode);
+      const admitted = this.#withinLimit(by, fitting, asked === opcodes.multi ? parts : undefined);
+      this.#submit(connection, xid, asked, by.session, admitted, fitting === txn ? parts : []);
       return true;
     }
     const prepared = this.#prepare(by, opcode, body);
-    if (prepared !== undefined) this.#submit(connection, xid, opcode, by.session, this.#fitting(asTxn(prepared)));
-    return prepared !== undefined;
+    if (prepared === undefined) return false;
+    this.#submit(connection, xid, opcode, by.session, this.#withinLimit(by, this.#fitting(asTxn(prepared))));
+    return true;
+  }
+
+  /** A multi counts as a whole, but clients expect one of its `parts` to fail: the first that can grow the tree. */
+  #withinLimit({ session }: Requester, txn: Txn, parts?: readonly number[]): Txn {
+    if (this.#limit.admits(session, txn)) return txn;
+    this.#ctx.outstanding.rollBack();
+    this.#ctx.stats.growthRefused++;
+    const code = errorCodes.QuotaExceeded;
+    return parts === undefined ? asTxn(code) : failedAt(parts, parts.findIndex(canGrow), code).txn;
   }
 
   /**
@@ -304,6 +321,7 @@ export class Proposals {
       header,
       txn,
       touched,
+      growth: outstanding.treeSize.proposed(),
       partOpcodes,
       receivedAt: now,
       admittedAt: this.#admittedAt,
@@ -336,6 +354,8 @@ export class Proposals {
       applyAndReply(ctx, write);
       if (write.digest !== undefined && !ctx.tree.digest.is(write.digest)) reportWrongDigest(ctx, write);
       ctx.outstanding.applied(write.header.zxid, write.touched);
+      ctx.outstanding.treeSize.applied(write.growth);
+      invariant(this.count > 0 || ctx.outstanding.treeSize.isSettled, 'only writes in flight count beside the tree');
       ctx.stats.commits++;
       if (write.txn.kind === 'create' && write.txn.ttlMs > 0) ctx.stats.ttlNodesCreated++;
       if (write.txn.kind === 'closeSession') {
