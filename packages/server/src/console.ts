@@ -1,6 +1,7 @@
 // `@corral/server/console`: the HTTP server of `corral console`, and the rules that its tree shares with the local one.
 
 export { healthOf } from './cluster/members.ts';
+export { setV8Flags } from './host/v8-flags.ts';
 export { fullPath, fullRequest, relativePath } from './http/api/common/chroot.ts';
 export { aclEntryJson, cursorOf, partsOfCursor, statJson } from './http/api/common/values.ts';
 export type { Feed } from './http/api/context/feed.ts';
@@ -12,5 +13,4 @@ export { tryOutPlan } from './http/api/subtrees/check.ts';
 export { checkStart, pageCharactersMax, partsOfListCursor, previewOf } from './http/api/tree/children.ts';
 export { compareNaturally, cursorNameMax, sequenceOf } from './http/api/tree/natural-order.ts';
 export { conditionsOf, excerptOf, patternsOf } from './http/api/tree/search.ts';
-export { usesInternals } from './net/internals.ts';
 export { Timeline } from './status/timeline.ts';

@@ -26,7 +26,7 @@ const mebibyte = 1 << 20;
 /** The part of the heap limit that the young generation and an empty server take. */
 const reservedHeapBytes = 80 * mebibyte;
 
-const availableMemory = (): AvailableMemory => ({
+export const availableMemory = (): AvailableMemory => ({
   container: process.constrainedMemory() || Infinity,
   heap: getHeapStatistics().heap_size_limit,
 });

@@ -1,6 +1,5 @@
 // Reads from the history what an undo or a restore has to achieve. plan.ts compares that with the live tree.
 
-import { setImmediate } from 'node:timers/promises';
 import { isEpochStart } from '@corral/core/storage';
 import type { Txn } from '@corral/core';
 import { formatZxid, systemPaths } from '@corral/protocol';
@@ -17,6 +16,7 @@ import { ancestorsOf, isWithin, nodesScope, subtreeScope } from './scope.ts';
 import { nodesPerTurn } from './writer/goal.ts';
 import type { Goal, Target } from './writer/goal.ts';
 import { opsFor } from './writer/plan.ts';
+import { timeShare } from '../util/time-share.ts';
 
 interface Restore {
   readonly path: string;
@@ -50,7 +50,7 @@ export async function restoreGoal(archive: Archive, { path: top, at, extent, che
     if (isSystemPath(path)) continue;
     check?.(path, past);
     targets.set(path, { node: nodeAt(past.tree, path) });
-    if (targets.size % nodesPerTurn === 0) await setImmediate();
+    if (targets.size % nodesPerTurn === 0) await timeShare.slice('scans');
   }
   // Refuse a zxid or time at which the node did not exist: restoring that state would delete the whole subtree.
   if (!targets.has(top))

@@ -1,7 +1,6 @@
 // Visits the records that the cursor yields, and stops at the first gap. A replay skips most records, so nothing is
 // allocated per record.
 
-import { setImmediate } from 'node:timers/promises';
 import { isEpochStart, readTxnPayload, recordPrefixBytes } from '@corral/core/storage';
 import type { TxnRecord } from '@corral/core';
 import { ProtocolError, formatZxid } from '@corral/protocol';
@@ -11,12 +10,10 @@ import type { Selection } from '../storage/path-filter.ts';
 import { GapError, HistoryError } from './archive.ts';
 import type { Archive } from './archive.ts';
 import { isGap, readForward } from './cursor.ts';
+import { timeShare } from '../util/time-share.ts';
 
 /** Called for each transaction log record. Returns false to stop reading. */
 type Visitor = (record: LogWalk) => boolean;
-
-/** A walk yields to the event loop at this interval, so that timers run and sessions stay alive. */
-const turnMs = 10;
 
 export class LogWalk {
   readonly #archive: Archive;
@@ -55,7 +52,6 @@ export class LogWalk {
   /** Throws GapError at a gap or an undecodable record, and HistoryError if the history skips the zxid `upTo`. */
   async run(visit: Visitor): Promise<void> {
     const upTo = this.#upTo;
-    let turnEnd = performance.now() + turnMs;
     for await (const item of readForward(this.#archive, { after: this.zxid, upTo }, this.#selection)) {
       if (isGap(item)) throw new GapError(item.after, item.reason);
       try {
@@ -63,9 +59,7 @@ export class LogWalk {
       } catch (error) {
         throw error instanceof ProtocolError ? new GapError(this.previous, error.message) : error;
       }
-      if (performance.now() < turnEnd) continue;
-      await setImmediate();
-      turnEnd = performance.now() + turnMs;
+      await timeShare.slice('files');
     }
     if (this.zxid >= upTo || isEpochStart(upTo)) return;
     throw new HistoryError(

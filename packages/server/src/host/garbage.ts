@@ -1,54 +1,49 @@
 // Returns freed memory to the system. V8 collects garbage only when more is allocated, so a server that has become quiet
 // would keep its released chunks, closed connections and burst buffers indefinitely.
 
-import { performance } from 'node:perf_hooks';
-import { getHeapStatistics } from 'node:v8';
 import type { Engine } from '@corral/core';
+import { timeShare } from '../util/time-share.ts';
 
 const checkMs = 1000;
 /** Released chunks of the tree that are worth a collection, even under load. */
 const releasedBytesMin = 8 << 20;
-/** Growth of the memory outside the tree that is worth a collection on a quiet server. */
-const growthBytesMin = 16 << 20;
+/** A change of the other memory that is worth a collection. A fall counts too, because the next one may free more. */
+const changeBytesMin = 16 << 20;
 /** A collection is incremental, and frees its buffers in the background, so it may outlast a check. */
 const trimsPerCollection = 3;
-const quietUtilization = 0.25;
 /** After a shorter lull, the collection would slow down the next burst. */
-const quietMs = 5000;
-/** The time between two collections on a quiet server grows with the heap, as their cost does. */
-const intervalMs = (heapBytes: number): number => Math.max(10_000, heapBytes / 5000);
+const quietChecks = 10;
+/** Estimates, so that clients that leave count as a change. */
+const bytesPer = { watch: 100, connection: 10_000 };
 
 export interface MemorySample {
-  readonly now: number;
-  /** Resident memory, without that of the tree. */
+  /** Resident memory, without that of the tree, the watches and the connections. */
   readonly otherBytes: number;
-  readonly heapBytes: number;
   /** The tree's running total, which restarts when a snapshot replaces the tree. */
   readonly releasedBytes: number;
-  /** Share of the time since the previous sample in which the event loop was busy. */
-  readonly utilization: number;
+  readonly isBusy: boolean;
 }
 
+/** Each change of memory causes at most one collection, so an idle server runs none. */
 export class CollectionSchedule {
-  #lowestBytes: number;
-  #collected: MemorySample;
-  #busyAt = -Infinity;
+  #otherBytes: number;
+  #releasedBytes: number;
+  #checksLeft = Infinity;
 
   constructor(first: MemorySample) {
-    this.#lowestBytes = first.otherBytes;
-    this.#collected = first;
+    this.#otherBytes = first.otherBytes;
+    this.#releasedBytes = first.releasedBytes;
   }
 
   /** True if a collection should start now. */
-  isDue(sample: MemorySample): boolean {
-    this.#lowestBytes = Math.min(this.#lowestBytes, sample.otherBytes);
-    if (sample.utilization >= quietUtilization) this.#busyAt = sample.now;
-    const isDue =
-      Math.abs(sample.releasedBytes - this.#collected.releasedBytes) >= releasedBytesMin ||
-      (sample.now - this.#busyAt >= quietMs &&
-        sample.otherBytes - this.#lowestBytes >= growthBytesMin &&
-        sample.now - this.#collected.now >= intervalMs(sample.heapBytes));
-    if (isDue) this.#collected = sample;
+  isDue({ otherBytes, releasedBytes, isBusy }: MemorySample): boolean {
+    if (Math.abs(otherBytes - this.#otherBytes) >= changeBytesMin) {
+      this.#otherBytes = otherBytes;
+      this.#checksLeft = quietChecks;
+    }
+    const hasSettled = !isBusy && --this.#checksLeft === 0;
+    const isDue = hasSettled || Math.abs(releasedBytes - this.#releasedBytes) >= releasedBytesMin;
+    if (isDue) this.#releasedBytes = releasedBytes;
     return isDue;
   }
 }
@@ -67,13 +62,11 @@ function startCollection(): void {
 
 /** Starts collections as they become due, and calls `trim` after each. Returns a function that stops it. */
 export function collectGarbage(host: { readonly engine: Engine }, trim?: () => void): () => void {
-  let loop = performance.eventLoopUtilization();
   const sample = (): MemorySample => {
-    const { heldBytes, releasedBytes } = host.engine.inspect().tree.memory;
-    const { utilization } = performance.eventLoopUtilization(loop);
-    loop = performance.eventLoopUtilization();
-    const heapBytes = getHeapStatistics().used_heap_size;
-    return { now: performance.now(), otherBytes: residentBytes() - heldBytes, heapBytes, releasedBytes, utilization };
+    const { tree, watches, connections } = host.engine.inspect();
+    const { heldBytes, releasedBytes } = tree.memory;
+    const liveBytes = heldBytes + watches.count * bytesPer.watch + connections.size * bytesPer.connection;
+    return { otherBytes: residentBytes() - liveBytes, releasedBytes, isBusy: timeShare.isBusy };
   };
   const schedule = new CollectionSchedule(sample());
   let trimsLeft = 0;

@@ -2,11 +2,12 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatHostPort } from '@corral/protocol';
-import { usesInternals } from '../net/internals.ts';
+import { chooseInternals, usesInternals } from '../net/internals.ts';
 import { ConfigError, loadConfig } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { trimHeap } from '../host/trim-heap.ts';
-import { shortenPauses } from '../host/gc-pauses.ts';
+import { heapFor, setV8Flags } from '../host/v8-flags.ts';
+import { availableMemory } from '../config/memory-limits.ts';
 import { Logger } from '../logging/logger.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import { notifyReady } from './systemd-notify.ts';
@@ -53,10 +54,10 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: A
   }
   const logger = makeLogger(loaded);
   await logger.open();
+  chooseInternals(loaded.config.nodeInternals);
+  setV8Flags(heapFor(availableMemory().container), env);
   const started = await start(loaded, logger, env);
   if (typeof started === 'number') return started;
-  const { ended, facts } = started.server;
-  if (usesInternals()) void ended.then(shortenPauses(() => facts.lastZxid(), env.NODE_OPTIONS));
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
   return serve(started, loaded, logger, stop);

@@ -5,7 +5,7 @@ import { run, secureStart } from '@corral/core';
 import type { DiskUsage } from '@corral/core';
 import { formatHostPort, formatZxid } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
-import { chooseInternals } from '../net/internals.ts';
+import { chooseInternals, usesInternals } from '../net/internals.ts';
 import type { AdminServer } from '../http/admin/admin-server.ts';
 import type { Api } from '../http/api/api.ts';
 import { Metrics } from '../metrics/registry.ts';
@@ -113,7 +113,7 @@ export class CorralServer {
       server = new CorralServer({ ...loaded, usage }, logger, unlock, held, security);
       if (loaded.isNewId) writeMyId(config);
       await server.#open(beforeServing);
-      void server.ended.then(collectGarbage(server.host, options.trimHeap));
+      if (usesInternals()) void server.ended.then(collectGarbage(server.host, options.trimHeap));
       return server;
     } catch (error) {
       if (server !== undefined) {

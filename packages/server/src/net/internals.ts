@@ -1,4 +1,4 @@
-// Decides whether sockets may use undocumented parts of Node (decision 40). Every such use starts at `internalHandle`.
+// Decides whether the server may use undocumented parts of Node and V8 (decision 40).
 
 import type { Server, Socket } from 'node:net';
 

@@ -1,6 +1,7 @@
 // Writes a long response in chunks, with backpressure. A million watches take a second and 100 MB as text.
 
 import type { Socket } from 'node:net';
+import { timeShare } from '../util/time-share.ts';
 
 /** Limits of one chunk. The event loop runs between chunks. */
 const piecesPerStep = 2000;
@@ -20,13 +21,11 @@ function* steps(pieces: Iterable<string>): Generator<string> {
   yield text;
 }
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-
-/** Yields to the event loop after each chunk. */
+/** Produces the chunks as bulk work. */
 export async function* inSteps(pieces: Iterable<string>): AsyncGenerator<string> {
   for (const text of steps(pieces)) {
     if (text !== '') yield text;
-    await turn();
+    await timeShare.slice('scans');
   }
 }
 
@@ -47,7 +46,7 @@ export async function writeInSteps(socket: Socket, pieces: Iterable<string>): Pr
   let before = '';
   for (const text of steps(pieces)) {
     if (before !== '') {
-      if (socket.write(before)) await turn();
+      if (socket.write(before)) await timeShare.slice('scans');
       else await drainedOrClosed(socket);
       if (socket.destroyed) return;
     }

@@ -4,12 +4,12 @@
 //   again        labels that the receiver may have
 //   since ZXID   a learner has joined, and asks for the labels that it has missed
 
-import { setImmediate as turn } from 'node:timers/promises';
 import type { InputBody } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import { formatLabels, labelBlockOf, parseLabels } from '../storage/label-format.ts';
 import type { LabelRecord } from '../storage/label-format.ts';
 import type { LabelStore } from './label-store.ts';
+import { timeShare } from '../util/time-share.ts';
 
 type Recipients = (sid: number) => boolean;
 
@@ -106,7 +106,7 @@ export class LabelExchange {
   async #send(kind: string, records: readonly LabelRecord[], to: Recipients): Promise<void> {
     for (let at = 0; at < records.length; at += recordsPerMessage) {
       this.#sendText(`${kind}\n${formatLabels(records.slice(at, at + recordsPerMessage))}`, to);
-      await turn();
+      await timeShare.slice('scans');
     }
   }
 

@@ -1,6 +1,7 @@
 // Finds the sequence counter that is closest to its overflow. It scans when asked, so that creates pay nothing.
 
 import type { EngineView } from '@corral/core';
+import { timeShare } from '../util/time-share.ts';
 
 type Tree = Pick<EngineView['tree'], 'indexEnd' | 'isLive' | 'cversion'>;
 
@@ -32,6 +33,6 @@ export class SequenceUsage {
       this.#highest = node;
     }
     this.#isScanning = end < tree.indexEnd;
-    if (this.#isScanning) setImmediate(() => this.#scan(tree, end));
+    if (this.#isScanning) void timeShare.slice('scans').then(() => this.#scan(tree, end));
   }
 }

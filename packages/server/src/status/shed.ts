@@ -1,8 +1,8 @@
 // Closes a random share of the client connections, so that their clients move to other servers.
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { EngineHost } from '../host/host.ts';
 import type { ClientListener } from '../net/client-listener.ts';
+import { timeShare } from '../util/time-share.ts';
 
 /** Closing a socket is a system call, so thousands at once would stall the remaining clients. */
 const closedPerTurn = 100;
@@ -21,7 +21,7 @@ export async function shedConnections(host: EngineHost, listener: ClientListener
     wanted--;
     if (state === 'gone') continue; // it closed during a pause, and its id may be in use again
     host.step({ kind: 'disconnect', connection: id });
-    if (++closed % closedPerTurn === 0) await nextTurn();
+    if (++closed % closedPerTurn === 0) await timeShare.slice('scans');
   }
   return closed;
 }

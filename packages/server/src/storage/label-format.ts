@@ -3,9 +3,9 @@
 // Zxids are divided into blocks. A session's label is recorded with its first write in each block, and again when it
 // changes. So one block answers a lookup, and old blocks can be deleted with the logs.
 
-import { setImmediate as turn } from 'node:timers/promises';
 import { formatSessionId, formatZxid, isSafeZxid, labelField } from '@corral/protocol';
 import type { ClientLabel } from '@corral/protocol';
+import { timeShare } from '../util/time-share.ts';
 
 export interface LabelRecord {
   /** The session's writes from this zxid to the end of the file's zxid range have this client. 0: no transaction. */
@@ -35,7 +35,7 @@ export async function parseLabels(text: string): Promise<LabelRecord[]> {
   for (const [line] of text.matchAll(/[^\r\n]+/g)) {
     const record = line.length > lineLengthMax ? undefined : parseLine(line.trim());
     if (record !== undefined) records.push(record);
-    if (++lines % linesPerTurn === 0) await turn();
+    if (++lines % linesPerTurn === 0) await timeShare.slice('scans');
   }
   return records;
 }

@@ -3,10 +3,10 @@
 
 import { writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { viewOf } from './log-records.ts';
 import { onSnapshotDisk, readFile, rm } from './snapshot-disk.ts';
+import { timeShare } from '../util/time-share.ts';
 
 /** The bytes [offset, end) of a log hold the consecutive zxids `first` to `last`. An empty block marks damage. */
 export interface Block {
@@ -58,7 +58,7 @@ export async function readIndex(log: string): Promise<StoredIndex | undefined> {
       timeMax: view.getFloat64(at + 32),
       filter: new Uint8Array(bytes.buffer, bytes.byteOffset + at + blockBytes, view.getUint16(at + 44)),
     });
-    if (blocks.length % blocksPerTurn === 0) await setImmediate();
+    if (blocks.length % blocksPerTurn === 0) await timeShare.slice('files');
   }
   const stamp = { size: view.getFloat64(8), mtimeMs: view.getFloat64(16) };
   return { stamp: stamp.size < 0 ? undefined : stamp, blocks };
@@ -76,7 +76,7 @@ export async function writeIndex(log: string, { stamp, blocks }: StoredIndex, mo
     view.setUint16(at + 44, filter!.length);
     bytes.set(filter!, at + blockBytes);
     at += blockBytes + filter!.length;
-    if (count % blocksPerTurn === 0) await setImmediate();
+    if (count % blocksPerTurn === 0) await timeShare.slice('files');
   }
   view.setUint32(0, magic);
   view.setFloat64(8, stamp?.size ?? -1);

@@ -2,13 +2,13 @@
 
 import * as path from 'node:path';
 import { Readable } from 'node:stream';
-import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { SnapshotReader } from '@corral/core/storage';
 import type { SnapshotSink, SnapshotSummary } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
 import { NodeFiles, errorCode } from './node-files.ts';
 import { readChunks } from './snapshot-disk.ts';
+import { timeShare } from '../util/time-share.ts';
 
 /** Rejects with ProtocolError if the snapshot is corrupt. */
 export async function readSnapshotFile(file: string, sink: SnapshotSink): Promise<SnapshotSummary> {
@@ -22,7 +22,10 @@ export async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
   const extension = path.extname(file).toLowerCase();
   if (extension === '.snappy') {
     // Only Apache writes snappy. It is decompressed on the main thread, so yield after each block.
-    for (const block of new NodeFiles().readSnapshot(file)) yield await setImmediate(block);
+    for (const block of new NodeFiles().readSnapshot(file)) {
+      yield block;
+      await timeShare.slice('files');
+    }
     return;
   }
   if (extension !== '.gz') return yield* readChunks(file);

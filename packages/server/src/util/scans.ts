@@ -1,10 +1,9 @@
-// Runs long scans in time slices. All scans of a server share one slice per event loop turn, so a hundred scans delay
-// clients no more than one.
+// Queues long scans. Together they wait for one slice at a time, so a hundred scans delay clients no more than one.
 
 import { ProblemError } from '@corral/api';
+import { sliceMs, timeShare } from './time-share.ts';
 
 export const scanLimits = {
-  sliceMs: 1,
   /** Maximum scans that run concurrently. Each may hold a few bytes per znode. */
   runningMax: 4,
   waitingMax: 256,
@@ -29,7 +28,7 @@ export class Pace {
   }
 
   beginSlice(): void {
-    this.#sliceEnd = performance.now() + scanLimits.sliceMs;
+    this.#sliceEnd = performance.now() + sliceMs.min;
   }
 }
 
@@ -58,16 +57,18 @@ export class Scans {
         }
         return true;
       };
-      if (this.#scans.push(scan) === 1) setImmediate(() => this.#slice());
+      if (this.#scans.push(scan) === 1) void this.#drain();
     });
   }
 
-  #slice(): void {
+  async #drain(): Promise<void> {
     const scans = this.#scans;
-    this.#pace.beginSlice();
-    const isOver = scans[0]();
-    const scan = scans.shift()!;
-    if (!isOver) scans.splice(scanLimits.runningMax - 1, 0, scan);
-    if (scans.length > 0) setImmediate(() => this.#slice());
+    while (scans.length > 0) {
+      await timeShare.slice('scans');
+      this.#pace.beginSlice();
+      const isOver = scans[0]();
+      const scan = scans.shift()!;
+      if (!isOver) scans.splice(scanLimits.runningMax - 1, 0, scan);
+    }
   }
 }

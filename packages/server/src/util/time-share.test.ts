@@ -4,7 +4,7 @@ import { TimeShare } from './time-share.ts';
 import type { Lane } from './time-share.ts';
 
 /** An event loop in virtual time. Each turn serves requests for `requestsMs`; with 0, none arrive. */
-function loopWith(requestsMs: number, connectionAgeMs = Infinity) {
+function loopWith(requestsMs: number, connectionAgeMs = Infinity, idleShare = 0) {
   const loop = { now: 0, bulkMs: 0, sliceMs: 0, longestMs: 0 };
   const pass = async (ms: number) => {
     await setImmediate();
@@ -12,7 +12,12 @@ function loopWith(requestsMs: number, connectionAgeMs = Infinity) {
     loop.sliceMs = 0;
     if (requestsMs > 0) share.requested(loop.now, loop.now - connectionAgeMs);
   };
-  const share = new TimeShare({ now: () => loop.now, turn: () => pass(requestsMs), sleep: pass });
+  const share = new TimeShare({
+    now: () => loop.now,
+    idleMs: () => idleShare * (loop.now - loop.bulkMs),
+    turn: () => pass(requestsMs),
+    sleep: pass,
+  });
   const work = async (lane: Lane, pieces: number, ms: number) => {
     for (let piece = 0; piece < pieces; piece++) {
       await share.slice(lane);
@@ -41,6 +46,18 @@ test.each([
   expect(loop.bulkMs / loop.now).toBeCloseTo(0.2, 1);
   expect(loop.longestMs).toBeLessThanOrEqual(pieceMs + Math.max(0.5, requestsMs / 3));
 });
+
+test.each([
+  ['scans', 0, 0.2],
+  ['scans', 0.95, 0.5],
+  ['files', 0.95, 0.2],
+] as const)(
+  'the lane %s, beside requests that leave %d of the time unused, gets %d',
+  async (lane, idleShare, share) => {
+    const { work } = loopWith(0.1, Infinity, idleShare);
+    expect(100 / (await work(lane, 200, 0.5))).toBeCloseTo(share, 1);
+  },
+);
 
 test('a burst of connections does not delay its own handshakes', async () => {
   const { loop, work } = loopWith(0.1, 50);

@@ -5,10 +5,12 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 
 /** The lanes take turns, so that a burst in one does not starve the others. */
-export type Lane = 'files' | 'requests' | 'handshakes';
+export type Lane = 'files' | 'scans' | 'requests' | 'handshakes';
 
 export interface LoopClock {
   now(): number;
+  /** The total time that the event loop has waited for events. */
+  idleMs(): number;
   /** Resolves after the next I/O poll. */
   turn(): Promise<void>;
   sleep(ms: number): Promise<void>;
@@ -21,10 +23,10 @@ const urgentMs = 2000;
 /** File work that stays behind reaches half of the thread after this time, so that a backup overtakes the writes. */
 const behind = { fullMs: 60_000, gapMs: 100 };
 /** Slices grow with the turns of the event loop, or bulk work would starve on a saturated server. */
-const sliceMs = { min: 0.5, max: 5 };
+export const sliceMs = { min: 0.5, max: 5 } as const;
 /** Limits the pause after a slice that could not be split, or that included a garbage collection. */
 const debtMsMax = 15;
-/** After this time without a request, bulk work runs at full speed. */
+/** The thread is busy for this long after a request. */
 const quietMs = 3;
 /** Requests on a newer connection cause no pause, or a burst of connections would delay its own handshakes. */
 const newConnectionMs = 1000;
@@ -46,6 +48,7 @@ export class TimeShare {
   #wake: (() => void) | undefined;
   #creditMs = 0;
   #earnedAt = 0;
+  #idleMs = 0;
   /** The latest period in which file work used up every slice. */
   readonly #behind = { from: 0, to: -Infinity };
 
@@ -56,6 +59,11 @@ export class TimeShare {
   /** Notes an ordinary request, or a packet from a peer. */
   requested(now: number, connectedAt = -Infinity): void {
     if (now - connectedAt >= newConnectionMs) this.#requestAt = now;
+  }
+
+  /** While this holds, bulk work gets only its share, and work that nobody waits for is put off. */
+  get isBusy(): boolean {
+    return this.#clock.now() - this.#requestAt <= quietMs;
   }
 
   /** Resolves when the caller may do a piece of work. Everything up to its next I/O or `slice` is charged. */
@@ -107,9 +115,13 @@ export class TimeShare {
     const now = this.#earnedAt;
     const oldest = Math.min(...[...this.#lanes.values()].map(([{ since }]) => since));
     const behindMs = now - this.#behind.to > behind.gapMs ? 0 : now - this.#behind.from;
-    const earned = elapsed * (Math.max(ratio, Math.min(1, behindMs / behind.fullMs)) + (now - oldest) / urgentMs);
+    const share = elapsed * (Math.max(ratio, Math.min(1, behindMs / behind.fullMs)) + (now - oldest) / urgentMs);
+    const idleBefore = this.#idleMs;
+    this.#idleMs = this.#clock.idleMs();
+    // Scans may take half of the spare time, or change streams would never catch up with a moderate load.
+    const earned = this.#lanes.has('scans') ? Math.max(share, this.#idleMs - idleBefore) : share;
     const limit = Math.max(sliceMs.min, Math.min(earned, elapsed, sliceMs.max));
-    this.#creditMs = now - this.#requestAt > quietMs ? limit : Math.min(limit, this.#creditMs + earned);
+    this.#creditMs = this.isBusy ? Math.min(limit, this.#creditMs + earned) : limit;
   }
 
   #next(): Waiter {
@@ -123,6 +135,7 @@ export class TimeShare {
 /** The event loop belongs to the thread, so all of its servers share this. */
 export const timeShare: TimeShare = new TimeShare({
   now: () => performance.now(),
+  idleMs: () => performance.eventLoopUtilization().idle,
   turn: setImmediate,
   sleep: setTimeout,
 });

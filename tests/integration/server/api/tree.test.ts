@@ -268,20 +268,27 @@ describe('a scan', () => {
     expect(Math.max(most, looks)).toBeLessThan(4000);
   });
 
-  it('shares one slice of each turn with all others, ends with its caller, and is refused when too many wait', async () => {
+  it('shares the time for bulk work with all others, ends with its caller, and is refused when too many wait', async () => {
     const runner = new Scans();
     const stop = new AbortController();
     let slices = 0;
     const started = new Set<number>();
     const all = Array.from({ length: scanLimits.waitingMax + 1 }, (_, i) =>
       runner
-        .run(function* endless() {
-          for (started.add(i); ; slices++) yield;
+        .run(function* endless(pace) {
+          for (started.add(i); ; slices++) {
+            while (!pace.isDue(1000));
+            yield;
+          }
         }, stop.signal)
         .catch((error: unknown) => (error as Error).message),
     );
-    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
-    expect([slices + started.size, started.size]).toEqual([20, scanLimits.runningMax]);
+    const sliceCount = (): number => slices + started.size;
+    let turns = 0;
+    for (; sliceCount() < 40; turns++) await new Promise(setImmediate);
+    // A turn has at most 5 ms for slices of 0.5 ms.
+    expect(turns).toBeGreaterThanOrEqual(4);
+    expect(started.size).toBe(scanLimits.runningMax);
     stop.abort(new Error('gone'));
     expect((await Promise.all(all)).slice(-2)).toEqual(['gone', expect.stringContaining('too many')]);
   });

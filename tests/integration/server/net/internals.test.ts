@@ -6,6 +6,8 @@ import { sameTree } from '../../../harness/tree.ts';
 
 const future = 'Object.defineProperty(process.versions, "node", { value: "99.0.0" });';
 const fatalBinding = 'process.binding = () => process.exit(70);';
+const reportingFlags = `import v8 from "node:v8"; import { syncBuiltinESMExports } from "node:module";
+  v8.setFlagsFromString = () => console.error("flags set"); syncBuiltinESMExports();`;
 const preloading =
   (code: string) =>
   ([node, args]: Command): Command => [node, ['--import', `data:text/javascript,${code}`, ...args]];
@@ -27,8 +29,12 @@ test.each([
   [false, fatalBinding],
   [true, future],
 ])('nodeInternals=%s overrides the version', async (nodeInternals, code) => {
-  const server = await startServer({ settings: { nodeInternals, threads: 1 }, wrap: preloading(code) });
+  const server = await startServer({
+    settings: { nodeInternals, threads: 1 },
+    wrap: preloading(reportingFlags + code),
+  });
   await server.stop();
   expect(server.logText()).toContain(`"nodeInternals":${nodeInternals}`);
   expect(server.logText().includes('"threads":1')).toBe(nodeInternals);
+  expect(server.logText().match(/flags set/g) ?? []).toHaveLength(nodeInternals ? 1 : 0);
 });

@@ -1,9 +1,8 @@
 // Runs the console until it is interrupted. Its clusters are that of the command line, and the saved contexts.
 
 import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
 import { formatHostPort } from '@corral/protocol';
-import { startConsole, usesInternals } from '@corral/server/console';
+import { setV8Flags, startConsole } from '@corral/server/console';
 import { checkedContext, readContexts } from '../../connection/contexts.ts';
 import { serversOf } from '../../connection/servers.ts';
 import { resolveTarget } from '../../connection/target.ts';
@@ -29,8 +28,7 @@ const defaultPort = 8181;
 export async function serve(invocation: Invocation<ConsoleFlags>): Promise<void> {
   const { globals, context } = invocation;
   // By default, the garbage of a scan grows the heap to four times the size of the child lists that it holds.
-  // Node 24 also grows the young generation to 128 MB.
-  if (usesInternals()) setFlagsFromString('--heap-growing-percent=30 --semi-space-growth-factor=1');
+  setV8Flags('small', context.env);
   const first = await firstCluster(invocation);
   const clusters = [first, ...(await savedClusters(invocation)).filter(({ name }) => name !== first.name)];
   try {

@@ -1,8 +1,8 @@
 // The goal of a restore, undo, import, sync, cp or mv. plan.ts compares a goal with the live tree, schedule.ts
 // orders the writes, apply.ts sends them, and verify.ts compares again.
 
-import { setImmediate } from 'node:timers/promises';
 import type { NodeState } from '../nodes.ts';
+import { timeShare } from '../../util/time-share.ts';
 
 export interface Target {
   /** The wanted node; undefined to delete it. */
@@ -45,7 +45,7 @@ export async function inTurns<T>(items: Iterable<T>, work: (item: T) => void | P
   for (const item of items) {
     const pending = work(item);
     if (pending !== undefined) await pending;
-    if (++count % nodesPerTurn === 0) await setImmediate();
+    if (++count % nodesPerTurn === 0) await timeShare.slice('scans');
   }
 }
 

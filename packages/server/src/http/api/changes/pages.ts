@@ -8,7 +8,6 @@ import type { Gap } from '../../../history/continuity.ts';
 import { readCommitted } from '../../../status/committed-log.ts';
 import type { Pace, Steps } from '../../../util/scans.ts';
 import type { Call } from '../context/call.ts';
-import { StreamBudget } from './budget.ts';
 import type { NodeChange, ResetReason } from './events.ts';
 import type { Position } from './position.ts';
 
@@ -41,7 +40,6 @@ type Read = Page | Gap | 'retry' | 'foreign';
 
 /** The cache of log pages for change streams. Valid until the server replaces its tree, as after a TRUNC or SNAP. */
 export class Pages {
-  readonly budget = new StreamBudget();
   readonly #readers = new Set<{ readonly path: string }>();
   readonly #cached: Page[] = [];
   #reading: Promise<unknown> = Promise.resolve();
@@ -76,16 +74,15 @@ export class Pages {
   }
 
   async #read(after: number, call: Call): Promise<Read> {
-    await this.budget.rest();
     const log = await readCommitted(call.host, call.facts, after, pageBytes);
     if (log === undefined || log.reach === 'behind') return 'retry';
     if (log.reach !== 'follows') return log.gap ?? 'foreign';
     const start = { history: log.history, zxid: after, time: 0 };
-    const { entries, last } = await call.scans.run((pace) => this.budget.charged(decode(log.records, start, pace)));
+    const { entries, last } = await call.scans.run((pace) => decode(log.records, start, pace));
     // Without a transaction, the server's last zxid is the start of an epoch.
     const end = last.zxid === after ? { ...start, zxid: log.lastZxid } : last;
     const paths = Array.from(this.#readers, ({ path }) => path).filter((path) => path !== '/');
-    const byPath = await call.scans.run((pace) => this.budget.charged(sortByPath(entries, paths, pace)));
+    const byPath = await call.scans.run((pace) => sortByPath(entries, paths, pace));
     const page = { after, end, entries, byPath, isLast: end.zxid === log.lastZxid, rendered: new Map() };
     if (this.#cached.push(page) > pagesCached) this.#cached.shift();
     return page;

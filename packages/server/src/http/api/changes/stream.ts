@@ -92,13 +92,13 @@ export class ChangeStream {
   }
 
   #textOf(page: Page): Promise<Buffer> {
-    const { call, access, format, path, pages } = this.#parts;
+    const { call, access, format, path } = this.#parts;
     const { zxid } = this.#position;
     this.#checkAccess();
     const entries = page.byPath.get(path) ?? page.entries;
     if (entries.length === 0) return Promise.resolve(Buffer.alloc(0));
     const render = (limits?: PastAccess): Promise<Buffer> =>
-      call.scans.run((pace) => pages.budget.charged(this.#render(entries, limits, pace)));
+      call.scans.run((pace) => this.#render(entries, limits, pace));
     if (!access.seesAllFrom(zxid + 1))
       return access.judging({ after: zxid, upTo: page.end.zxid }, () => render(access));
     const key = `${format} ${zxid} ${path}`;
@@ -141,7 +141,6 @@ export class ChangeStream {
   }
 
   async #write(text: Buffer | string): Promise<void> {
-    this.#parts.pages.budget.chargeBytes(text.length);
     if (text.length === 0 || this.output.write(text)) return;
     const { reply, signal } = this.#parts.call;
     const timer = setTimeout(() => reply.raw.destroy(), stalledMsMax).unref();

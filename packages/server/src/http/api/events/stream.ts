@@ -1,13 +1,14 @@
 // One stream of server-sent events: pulls from its feeds four times a second, while its reader keeps up.
 
 import { PassThrough } from 'node:stream';
-import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError, topics } from '@corral/api';
 import type { EventData, EventName, TopicName } from '@corral/api';
 import { formatZxid } from '@corral/protocol';
 import type { TreeCall } from '../context/call.ts';
 import { refusalFor } from '../web/callers.ts';
 import type { Feed } from '../context/feed.ts';
+import { timeShare } from '../../../util/time-share.ts';
 
 export const streamLimits = {
   pollMs: 250,
@@ -83,7 +84,7 @@ export class EventStream {
       const event: EventData<'refused'> = { topic: text, problem: error.problem };
       this.#write(`event: refused\ndata: ${JSON.stringify(event)}\n\n`);
     }
-    await turn();
+    await timeShare.slice('scans');
   }
 
   /** Runs one polling round of the event stream. Returns false if the stream must end. */
@@ -118,7 +119,7 @@ export class EventStream {
         characters += json.length;
       }
       if (characters > streamLimits.batchCharactersMax) return this.#reset();
-      if (after < upTo) await turn();
+      if (after < upTo) await timeShare.slice('scans');
     }
     // Only the last event advances the id, so a reader that disconnects mid-batch receives the whole batch again.
     const idOf = (i: number): number => (i === events.length - 1 && !isLost ? upTo : after);

@@ -105,7 +105,7 @@ async function checkLog(dir: string, name: string, isNewest: boolean, call: Call
   const upTo = lastLoggedOf(call.host);
   const file = { path: join(dir, name), zxid: Number(`0x${name.slice(4)}`), isFinished: !isNewest };
   // Building a new index verifies every record.
-  const blocks = await new LogFileReader('ignore').index(file, upTo, () => Promise.resolve(!call.signal.aborted));
+  const blocks = await new LogFileReader('ignore').index(file, upTo, () => !call.signal.aborted);
   call.signal.throwIfAborted();
   const damage = blocks.find(isDamage);
   if (damage !== undefined) throw new DamagedLog(name, damage.offset);

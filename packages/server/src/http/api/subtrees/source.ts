@@ -1,6 +1,5 @@
 // Reads the nodes to export, import, copy, move or delete.
 
-import { setImmediate } from 'node:timers/promises';
 import { ProblemError, checked, exportedNode } from '@corral/api';
 import type { ExportedNode, RouteOutput, RouteRequest } from '@corral/api';
 import { absolutePath, below, openAcl, pathProblem } from '@corral/protocol';
@@ -17,6 +16,7 @@ import type { TreeCall } from '../context/call.ts';
 import { listedMax } from '../operations/plans.ts';
 import { memoryMax } from '../operations/session-tree.ts';
 import { parseEmbedded } from '../web/body.ts';
+import { timeShare } from '../../../util/time-share.ts';
 
 type Export = RouteRequest<'POST /subtree/export'>['body'];
 type Selection = Pick<Export, 'path' | 'children'>;
@@ -100,7 +100,7 @@ export async function exportOf(request: Export, call: TreeCall): Promise<RouteOu
   };
   const rows: ExportedNode[] = [];
   while (rows.length < nodes.length) {
-    await setImmediate();
+    await timeShare.slice('scans');
     call.signal.throwIfAborted();
     rows.push(...(await Promise.all(nodes.slice(rows.length, rows.length + statWindow).map(rowOf))));
   }

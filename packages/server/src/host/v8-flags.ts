@@ -1,0 +1,32 @@
+// The only place that sets V8's flags (decision 40). They are process-wide, so an embedded server never does.
+
+import { setFlagsFromString } from 'node:v8';
+import { usesInternals } from '../net/internals.ts';
+
+/** Up to this much memory, V8 keeps the heap small by itself, but only if it sees the limit. */
+const smallBytesMax = 512 << 20;
+
+// V8 has read --max-semi-space-size before any script runs, so only the growth towards it can be chosen.
+const heaps = {
+  small: { old: '--heap-growing-percent=30', young: '--semi-space-growth-factor=1' },
+  // In one step, or resident memory would creep up for hours under a steady load, like a leak.
+  large: { old: '', young: '--semi-space-growth-factor=64' },
+} as const;
+
+type Heap = keyof typeof heaps;
+
+let areSet = false;
+
+export const heapFor = (memoryBytes: number): Heap => (memoryBytes <= smallBytesMax ? 'small' : 'large');
+
+/** Call it before data is loaded or a thread starts. Later calls do nothing: Node warns that a change can crash. */
+export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
+  if (areSet) return;
+  areSet = true;
+  if (!usesInternals()) return;
+  const { old, young } = heaps[heap];
+  const isYoungChosen = /semi[-_]space/.test([...process.execArgv, env['NODE_OPTIONS']].join(' '));
+  // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
+  // in the old generation. That costs a tenth of the throughput.
+  setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
+}
