@@ -40,6 +40,7 @@ jobs:
         part: ${{ fromJSON(needs.plan.outputs.parts) }}
         node: [24]
         include:
+          - { part: main tests, node: 26 }
           - { part: main tests, node: 22 }
           - { part: main tests, node: 20 }
     # Root, because the tests install packages and create network namespaces.

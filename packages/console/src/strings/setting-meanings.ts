@@ -58,7 +58,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   threads:
     '处理客户端连接和热点读请求的线程数。auto 为核数减一，最多 8 个；0 表示全部由主线程处理，主线程未饱和时最快。Apache 没有此项。',
   nodeInternals:
-    '套接字是否使用 Node 未公开的内部接口；这些接口更快，threads 也依赖它们。auto 只在测试过的主版本（20、22、24）上启用。Apache 没有此项。',
+    '服务器是否使用 Node 未公开的内部接口，用于加速套接字、threads 和垃圾回收。auto 只在测试过的主版本（20、22、24、26）上启用。Apache 没有此项。',
   clientInputBytesMax:
     '所有未接收完的请求的总字节数上限；超出时断开占用最多的地址中发送最慢的连接。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   clientOutputBytesMax:

@@ -216,8 +216,8 @@ const limits = {
     'nodeInternals',
     word(['auto', 'true', 'false']),
     'auto',
-    'Whether sockets use undocumented parts of Node, which are faster and which `threads` needs. `auto` uses them on ' +
-      'the tested major versions: 20, 22 and 24. Not in Apache.',
+    'Whether the server uses undocumented parts of Node, for faster sockets, `threads` and garbage collection. ' +
+      '`auto` uses them on the tested major versions: 20, 22, 24 and 26. Not in Apache.',
   ),
   clientInputBytesMax: hot(
     property(
