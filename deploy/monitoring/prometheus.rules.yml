@@ -90,6 +90,23 @@ groups:
           summary: 'The disk of {{ $labels.directory }} on {{ $labels.instance }} is nearly full, or will be within a day'
           description: A server that cannot write its log stops.
 
+      - alert: CorralTreeNearLimit
+        expr: tree_size_bytes{job="corral"} / (tree_limit_bytes{job="corral"} > 0) >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: 'The tree on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit'
+          description: >-
+            {{ range printf `tree_growth_per_namespace{job="corral",instance="%s"}` $labels.instance | query }}It grew
+            most below /{{ .Labels.key }}. {{ end }}Delete nodes (corral top growth, corral du /), or add memory and
+            raise treeBytesMax.
+
+      - alert: CorralTreeFull
+        expr: increase(tree_growth_refused{job="corral"}[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes that grow the tree'
+          description: The tree has reached treeBytesMax. The log and CorralTreeNearLimit name the subtree that grew.
+
       - alert: CorralFileDescriptors
         expr: process_open_fds{job="corral"} / process_max_fds{job="corral"} > 0.8
         for: 5m

@@ -71,8 +71,9 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'raise the limit with --timeout 30s; corral doctor looks for the reason',
   },
   QuotaExceeded: {
-    meaning: 'The write would exceed a hard quota of this subtree.',
-    advice: 'corral quota get <path> shows limit and use; raise it with corral quota set',
+    meaning: 'The write would exceed a hard quota of this subtree, or the limit of the whole tree.',
+    advice:
+      'corral quota get <path> shows limit and use; raise it with corral quota set. corral doctor shows a full tree',
   },
   ReconfigDisabled: {
     meaning: 'This server does not allow its membership to be changed.',

@@ -113,6 +113,7 @@ const notInThisLoad = [
   'cnxn_closed_without_zk_server_running',
   'greedy_connections_cut',
   'watches_refused',
+  'tree_growth_refused',
   'cached_reads',
   'slow_requests_count',
   'spans_exported_count',

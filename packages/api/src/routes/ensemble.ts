@@ -72,7 +72,18 @@ const health = z.object({
 });
 
 const alert = z.object({
-  check: z.enum(['members', 'agreement', 'versions', 'latency', 'clock', 'writes', 'security', 'crowds', 'access']),
+  check: z.enum([
+    'members',
+    'agreement',
+    'versions',
+    'latency',
+    'clock',
+    'writes',
+    'security',
+    'treeSize',
+    'crowds',
+    'access',
+  ]),
   level: z.enum(['ok', 'warning', 'problem']),
   text: z.string(),
   advice: z.string().optional(),
@@ -90,6 +101,9 @@ const alert = z.object({
       'expired',
       'guessablePasswords',
       'unauthenticated',
+      'treeNearLimit',
+      'treeGrown',
+      'littleMemory',
       'small',
       'smallSoFar',
       'crowded',

@@ -2,6 +2,9 @@
 
 import type { Alert } from '@corral/api';
 
+const treeAdvice =
+  '达到上限后，使数据树增长的写入会失败：请删除节点（corral top growth、corral du /），或增加内存并调高 treeBytesMax';
+
 export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readonly [text: string, advice?: string]>> = {
   answering: ['{total} 台服务器全部正常响应'],
   absent: ['服务器 {id}（{address}）{state}：{reason}'],
@@ -18,6 +21,12 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
     '所有成员都必须运行 Corral，并且加入过集群：docs/guide/operate/secure.zh-CN.md',
   ],
   unauthenticated: ['{address} 不验证其他成员的身份', '请在成员之间启用 TLS：docs/guide/operate/secure.zh-CN.md'],
+  treeNearLimit: ['数据树已达上限 {limit} 的 {percent} %', treeAdvice],
+  treeGrown: ['数据树已达上限 {limit} 的 {percent} %；{path} 增长最多', treeAdvice],
+  littleMemory: [
+    '{address} 的内存可容纳 {capacity} 的数据树，但数据树可达 {needed}',
+    '请给它增加内存，或在所有成员上设置更低的 treeBytesMax',
+  ],
   small: ['检查了 {nodes} 个节点，没有过大的'],
   smallSoFar: ['只检查了部分节点（{nodes} 个），其中没有过大的'],
   crowded: ['{path} 有 {children} 个子节点', '请分散到多个父节点下：列出它们需要 1 MB 以上'],

@@ -95,6 +95,8 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   connection_throttle_local_session_weight: '新建本地会话的权重。',
   extendedTypesEnabled: '允许创建 TTL 节点。',
   emulate353TTLNodes: '按 3.5.3 版本的格式读取 TTL 节点。',
+  treeBytesMax:
+    '数据树的大小上限，超出后使其增长的写入返回 QuotaExceeded；0 表示不限。以 Leader 的值为准，见容量规划。',
   enforceQuota: '拒绝超出硬配额的写入。',
   'keeper.extensions': '启用 ClickHouse Keeper 的客户端协议扩展；扩展写操作要求 leader 也启用。',
   'znode.container.checkIntervalMs': '检查空容器节点和过期 TTL 节点的间隔，最小 20 毫秒。',

@@ -87,6 +87,8 @@ export interface ReplicaOptions {
   readonly digestEnabled: boolean;
   /** A faster CRC-32 for the digest of long values, if the host has one. */
   readonly crc32?: NativeCrc32 | undefined;
+  /** Gets the size of the tree after each node and transaction that recovery loads. */
+  readonly loading?: (treeBytes: number) => void;
   readonly closeSessionPaths: boolean;
   /** Any integer. Seeds the path hash against collision attacks, and the jitter of snapshots. */
   readonly seed: number;

@@ -33,12 +33,14 @@ export class RestoredState extends State implements RecoveryTarget {
   readonly #entriesKept: number;
   readonly #bytesKept: number;
   #entryBytes = 0;
+  readonly #loading: StateOptions['loading'];
   /** First zxid whose digest is comparable. Before it, a fuzzy snapshot may be ahead of the replay. */
   comparableFrom = 0;
 
   /** `entriesKept`: number of recent transactions to keep in `entries`, up to as many bytes as may be in flight. */
   constructor(options: StateOptions, entriesKept = 0) {
     super(options);
+    this.#loading = options.loading;
     this.#entriesKept = entriesKept;
     this.#bytesKept = options.inFlightBytesMax ?? Infinity;
   }
@@ -60,6 +62,7 @@ export class RestoredState extends State implements RecoveryTarget {
 
   node(node: SnapshotNode): void {
     this.tree.loadNode(node);
+    this.#loading?.(this.tree.sizeBytes);
   }
 
   nodesRead(): void {
@@ -77,6 +80,7 @@ export class RestoredState extends State implements RecoveryTarget {
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void {
     if (this.tree.count === 0) this.tree.addSystemNodes(); // a log trusted without a snapshot
     this.apply(header, txn);
+    this.#loading?.(this.tree.sizeBytes);
     this.tree.memory.slice(); // or a replay could need far more memory than the writes did
     if (this.#entriesKept > 0 && payload !== undefined) this.#remember({ zxid: header.zxid, payload: payload.slice() });
     else this.base = header.zxid;

@@ -126,21 +126,6 @@ export abstract class ReadView {
     return this.nodes.get(node, int.nextSibling);
   }
 
-  /** Number of nodes below `node`. */
-  descendants(node: number): number {
-    if (node === 0) return this.nodes.count - 1;
-    let count = this.childCount(node);
-    const open = [node];
-    for (let above = open.pop(); above !== undefined; above = open.pop()) {
-      for (let child = this.firstChild(above); child >= 0; child = this.nextSibling(child)) {
-        if (this.childCount(child) === 0) continue;
-        count += this.childCount(child);
-        open.push(child);
-      }
-    }
-    return count;
-  }
-
   // Fields of a node.
 
   /** Path as text; `/` for the root. */
@@ -314,6 +299,21 @@ export abstract class ReadView {
   copyStatTo(to: SnapshotNode, node: number): SnapshotNode {
     return copyStat(this.nodes, node, to);
   }
+}
+
+/** Number of nodes below `node`. */
+export function descendants(tree: ReadView, node: number): number {
+  if (node === 0) return tree.count - 1;
+  let count = tree.childCount(node);
+  const open = [node];
+  for (let above = open.pop(); above !== undefined; above = open.pop()) {
+    for (let child = tree.firstChild(above); child >= 0; child = tree.nextSibling(child)) {
+      if (tree.childCount(child) === 0) continue;
+      count += tree.childCount(child);
+      open.push(child);
+    }
+  }
+  return count;
 }
 
 function copyStat(nodes: NodeStore, node: number, to: SnapshotNode): SnapshotNode {

@@ -46,7 +46,7 @@ export const errorTable = {
   RequestTimeout: { code: -122, meaning: 'client side' },
   ReconfigDisabled: { code: -123, meaning: 'reconfiguration is switched off' },
   SessionClosedRequireAuth: { code: -124, meaning: 'the server requires another authentication scheme' },
-  QuotaExceeded: { code: -125, meaning: 'a hard quota would be exceeded' },
+  QuotaExceeded: { code: -125, meaning: 'a hard quota would be exceeded, or the limit of the tree' },
   ThrottledOp: {
     code: -127,
     meaning: 'the request exceeded a budget of its client, or waited too long, and was dropped',

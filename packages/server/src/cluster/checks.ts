@@ -4,6 +4,7 @@
 import { byteText, counted } from '@corral/protocol';
 import { problemsOf } from './members.ts';
 import type { ClusterStatus, Sentence } from './members.ts';
+import { treeSize } from './tree-size.ts';
 
 /** Days before a certificate's expiry at which warnings start. */
 export const warningDays = 30;
@@ -32,6 +33,8 @@ export interface LiveFacts {
   readonly writeMs?: number | null;
   /** Metrics without the prefix `zk_`, by the address of the server. */
   readonly metrics?: ReadonlyMap<string, Readonly<Partial<Record<string, number>>>>;
+  /** The subtree that grew most. The metrics have only its first name. */
+  readonly grownSubtree?: string | undefined;
 }
 
 const limits = {
@@ -51,7 +54,7 @@ export const treeLimits = { children: limits.children, bytes: limits.bytes, node
 export const findings = (facts: LiveFacts): Finding[] =>
   findingsByCheck(facts).flatMap(([, found]) => found.map(({ kind: _kind, values: _values, ...english }) => english));
 
-const ofServers = { members, agreement, versions, latency, clock, writes, security };
+const ofServers = { members, agreement, versions, latency, clock, writes, security, treeSize };
 
 export type CheckName = keyof typeof ofServers | 'crowds' | 'access';
 

@@ -26,7 +26,7 @@ import { secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { Membership } from './members.ts';
 import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
-import { memoryLimits, memorySettings } from './memory-limits.ts';
+import { memoryLimits, memorySettings, treeCapacity } from './memory-limits.ts';
 import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts';
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
@@ -104,6 +104,8 @@ export function loadConfig(
   const ensemble = hasWrongId
     ? undefined
     : membershipOf(draft, members, myId, { ...files, configFile: collected.configFile });
+  if (draft.sources.treeBytesMax === 'default')
+    draft.values.treeBytesMax = treeCapacity(ensemble === undefined ? 'standalone' : 'member', input.memory);
   takeClientPort(draft, collected, members?.config.members.get(myId ?? -1) ?? assumedMember(draft, members));
   const { imageLogins } = collected;
   checkCombinations(draft);

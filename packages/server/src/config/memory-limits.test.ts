@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadConfig } from './load.ts';
-import { memorySettings } from './memory-limits.ts';
+import { memoryLimits, memorySettings, treeCapacity } from './memory-limits.ts';
 
 const mebibyte = 1 << 20;
 
@@ -22,6 +22,27 @@ test('a small container lowers all limits', () => {
 test('a small heap lowers the limits on watches, but never to 0, which means no limit', () => {
   expect(limitsWith(Infinity, 176)).toEqual([64, 256, 16, 32]);
   expect(limitsWith(Infinity, 64)).toEqual([64, 256, 1, 1]);
+});
+
+test.each([1e6, 50e6, 1.4e9, 20e9])('a tree of %i bytes fits the memory that the sizing guide asks for', (tree) => {
+  for (const [kind, empty] of [
+    ['standalone', 130e6],
+    ['member', 162e6],
+  ] as const) {
+    const container = 2 * (empty + tree);
+    const limit = treeCapacity(kind, { container, heap: Infinity });
+    expect(limit).toBeGreaterThanOrEqual(tree);
+    expect(2 * limit + empty).toBeLessThan(container);
+  }
+});
+
+test.each([
+  [Infinity, 2096, 32],
+  [512, 2096, 8],
+  [Infinity, 176, 4],
+])('with %d MiB and a heap of %d, a subtree may have %d', (container, heap, expected) => {
+  const memory = { container: container * mebibyte, heap: heap * mebibyte };
+  expect(memoryLimits(0, memory).subtreeBytesMax).toBe(expected * mebibyte);
 });
 
 test('explicit limits stay', () => {

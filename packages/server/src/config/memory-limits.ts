@@ -1,10 +1,12 @@
-// The default limits on memory. They shrink with the container's memory and with Node's heap limit, so that a limit
+// The default limits on memory. They shrink with the available memory and with Node's heap limit, so that a limit
 // applies before the kernel or V8 ends the process.
 
 import { getHeapStatistics } from 'node:v8';
+import { hardMemoryLimit } from '../platform/index.ts';
 
 /** In bytes; Infinity where there is no limit. */
 export interface AvailableMemory {
+  /** The lowest hard limit on the process, or else physical memory. */
   readonly container: number;
   readonly heap: number;
 }
@@ -20,14 +22,18 @@ export interface MemoryLimits {
   readonly inFlightBytesMax: number;
   /** The past tree that a history request rebuilds. */
   readonly replayBytesMax: number;
+  /** A subtree that an HTTP request exports, changes or restores, counted like the tree. */
+  readonly subtreeBytesMax: number;
 }
 
 const mebibyte = 1 << 20;
 /** The part of the heap limit that the young generation and an empty server take. */
 const reservedHeapBytes = 80 * mebibyte;
 
+let hardLimit: number | undefined;
+
 export const availableMemory = (): AvailableMemory => ({
-  container: process.constrainedMemory() || Infinity,
+  container: (hardLimit ??= hardMemoryLimit()),
   heap: getHeapStatistics().heap_size_limit,
 });
 
@@ -49,7 +55,24 @@ export function memoryLimits(
     commitLogBytes: queueBytes,
     inFlightBytesMax: queueBytes,
     replayBytesMax: upTo(256, container / 8),
+    // A plan for small nodes takes seven times as much, all of it on the heap.
+    subtreeBytesMax: upTo(32, Math.min(container / 64, (heap - reservedHeapBytes) / 24)),
   };
+}
+
+/** The sizing guide's figures for a server without its tree. */
+const emptyServerBytes = { standalone: 130e6, member: 162e6 };
+
+/**
+ * The default of `treeBytesMax`: the largest tree for which the sizing guide asks for no more than this memory. The
+ * other half is for a second tree, as during a SNAP. A server with less than the guide asks for still gets an eighth.
+ */
+export function treeCapacity(
+  kind: keyof typeof emptyServerBytes,
+  { container }: AvailableMemory = availableMemory(),
+): number {
+  const bytes = Math.max(container / 2 - emptyServerBytes[kind], container / 8);
+  return Math.min(Math.ceil(bytes / mebibyte) * mebibyte, Number.MAX_SAFE_INTEGER);
 }
 
 /** The limits where memory is plentiful. */

@@ -292,6 +292,16 @@ const nodes = {
   extendedTypesEnabled: property('extendedTypesEnabled', boolean, false, 'Enable TTL nodes.'),
   emulate353TtlNodes: property('emulate353TTLNodes', boolean, false, 'Read TTL nodes as release 3.5.3 wrote them.'),
   enforceQuota: property('enforceQuota', boolean, false, 'Refuse writes beyond a hard quota.'),
+  treeBytesMax: hot(
+    property(
+      'treeBytesMax',
+      integer({ min: 0, max: Number.MAX_SAFE_INTEGER, unit: 'bytes' }),
+      0,
+      "Size of the tree above which writes that grow it fail with QuotaExceeded; 0 means no limit. The leader's " +
+        'value applies. See the sizing guide. Not in Apache.',
+      { fallbackText: 'under half of the memory' },
+    ),
+  ),
   keeperExtensions: property(
     'keeper.extensions',
     boolean,

@@ -116,6 +116,7 @@ export function tuningOf(config: Config): Tuning {
     outputTotalBytesMax: config.clientOutputBytesMax,
     watchBytesMax: config.watchBytesMax,
     watchTotalBytesMax: config.watchTotalBytesMax,
+    treeBytesMax: config.treeBytesMax,
     snapCount: config.snapCount,
     snapBytes: Math.max(0, config.snapSizeLimitKb) * 1024,
     logBytesMax: Math.max(0, config.txnLogSizeLimitKb) * 1024,

@@ -39,6 +39,7 @@ import { startIndexing } from '../status/log-indexing.ts';
 import { Autopurge } from '../storage/autopurge.ts';
 import { makeRoom } from '../storage/make-room.ts';
 import { guardFiles } from '../storage/deleted-files.ts';
+import { memoryWarning } from './start-errors.ts';
 import { storageParts } from './storage-parts.ts';
 import { promised } from '../storage/task.ts';
 import { LoadMeter } from '../load/load-meter.ts';
@@ -142,8 +143,8 @@ export class CorralServer {
     const options = replicaOptions(config, Date.now(), loaded.ensemble !== undefined, security.acceptSasl);
     const { ensemble } = loaded;
     const began = performance.now();
-    const restored =
-      ensemble === undefined ? restore(config, options, logger) : restoreAsMember(config, ensemble, options, logger);
+    const boot = { ...options, loading: memoryWarning(logger) };
+    const restored = ensemble ? restoreAsMember(config, ensemble, boot, logger) : restore(config, boot, logger);
     const restoredMs = performance.now() - began;
     this.#isNew = restored.isNew;
     const membership = ensemble && reconcileMembership(ensemble, config, restored.state, logger);
@@ -187,7 +188,7 @@ export class CorralServer {
     this.#listener = clientPort(this, threads, security.clientTls, logger);
     const disk = (this.#autopurge = new Autopurge({ settings, host, logger, labels, backfill }, loaded.usage));
     const sources = { settings, history, labels, metrics, host, listener: this.#listener, security, audit, disk, load };
-    this.facts = new HostStatus(loaded, sources, (snapshot) => this.#restore(snapshot));
+    this.facts = new HostStatus(loaded, { ...sources, logger }, (snapshot) => this.#restore(snapshot));
     this.facts.restored(restored.result, restoredMs);
     applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
   }

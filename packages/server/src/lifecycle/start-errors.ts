@@ -1,8 +1,12 @@
 // Turns a startup error into one sentence with advice. Only unexpected errors keep their stack trace.
 
 import { RecoveryRefused } from '@corral/core';
+import { byteText } from '@corral/protocol';
 import { ConfigError } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
+import { availableMemory, treeCapacity } from '../config/memory-limits.ts';
+import type { Logger } from '../logging/logger.ts';
+import { isOutOfMemory } from '../platform/index.ts';
 import { DataDirInUse } from '../storage/data-lock.ts';
 import { explainFileError } from '../util/file-errors.ts';
 
@@ -13,9 +17,26 @@ interface Failure extends NodeJS.ErrnoException {
   readonly hostname?: string;
 }
 
+const memoryAdvice = 'start it with more memory, then delete nodes or keep the memory (docs/guide/operate/sizing.md)';
+
+/** Warns once while a tree too large for the memory is loaded: the kernel or V8 may end the process without a word. */
+export function memoryWarning(logger: Logger): (treeBytes: number) => void {
+  let bytesMax = 1.1 * treeCapacity('standalone'); // a tree may be in the reserve above its limit
+  return (treeBytes) => {
+    if (treeBytes <= bytesMax) return;
+    bytesMax = Infinity;
+    logger.warn(
+      { treeBytes, memoryBytes: availableMemory().container },
+      `the tree is large for this server's memory. If the process ends while loading it, it is out of memory: ${memoryAdvice}`,
+    );
+  };
+}
+
 export function explainStartError(error: unknown, loaded: Pick<LoadedConfig, 'config' | 'ensemble'>): string {
   if (error instanceof RecoveryRefused || error instanceof DataDirInUse || error instanceof ConfigError)
     return error.message;
+  if (isOutOfMemory(error))
+    return `out of memory: the server and its tree need more than the ${byteText(availableMemory().container)} that it may use; ${memoryAdvice}`;
   if (!(error instanceof Error)) return String(error);
   const failure: Failure = error;
   const text =

@@ -3,7 +3,9 @@
 import type { EngineView, Probe, ReplicaStats } from '@corral/core';
 import { eventTypes, opNames, opcodes } from '@corral/protocol';
 import type { Latency } from '../admin-client/index.ts';
-import type { SummaryName } from './table.ts';
+import { treeCapacity } from '../config/memory-limits.ts';
+import type { ServerMode } from '../util/server-mode.ts';
+import type { GaugeName, SummaryName } from './table.ts';
 import type { Metrics } from './registry.ts';
 
 const firedNames = new Map<number, SummaryName>([
@@ -46,9 +48,13 @@ export function requestLatency(metrics: Metrics): Latency | null {
   };
 }
 
-export const treeMemoryGauges = ({
-  memory,
-}: EngineView['tree']): Record<'tree_memory_bytes' | 'tree_unused_bytes', number> => ({
+export const treeGauges = (
+  { tree: { memory, sizeBytes }, options }: EngineView,
+  mode: ServerMode,
+): Record<Extract<GaugeName, `tree_${string}`>, number> => ({
+  tree_size_bytes: sizeBytes,
+  tree_limit_bytes: options.treeBytesMax ?? 0,
+  tree_capacity_bytes: treeCapacity(mode === 'standalone' ? mode : 'member'),
   tree_memory_bytes: memory.heldBytes,
   tree_unused_bytes: memory.unusedBytes,
 });
@@ -70,6 +76,7 @@ export function copyRequestCounters(stats: ReplicaStats, metrics: Metrics): void
   metrics.counter('connection_drop_count').value = stats.hungUp + stats.cutOff;
   metrics.counter('greedy_connections_cut').value = stats.cutOff;
   metrics.counter('cached_reads').value = stats.cachedReads;
+  metrics.counter('tree_growth_refused').value = stats.growthRefused;
   metrics.counter('watches_refused').value = stats.watchesRefused;
   metrics.counter('cnxn_closed_without_zk_server_running').value = stats.closedWithoutLeader;
   metrics.counter('large_requests_rejected').value = stats.tooLarge + stats.throttled.largeRequests;

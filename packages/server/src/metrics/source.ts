@@ -28,5 +28,9 @@ export interface MetricsSource {
   ensemble(): { readonly state: string; readonly phase: string } | undefined;
   gauges(): Readonly<Record<GaugeName, number>>;
   roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>>;
+  /** The subtree that grew most, while the tree is near its limit. */
+  readonly treeWarning?: {
+    grown(): { readonly path: string; readonly bytes: number; readonly zxid: number } | undefined;
+  };
   quotas(): readonly QuotaUsage[];
 }

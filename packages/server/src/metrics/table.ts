@@ -24,6 +24,9 @@ export const gauges = {
   approximate_data_size: 'Bytes of paths and data in the tree.',
   tree_memory_bytes: 'Memory that the tree occupies, including tree_unused_bytes. Not in Apache.',
   tree_unused_bytes: 'Memory of deleted nodes and replaced values that awaits reuse or compaction. Not in Apache.',
+  tree_size_bytes: 'Size of the tree as treeBytesMax counts it: nodes, paths, data and distinct ACLs. Not in Apache.',
+  tree_limit_bytes: "This server's treeBytesMax; 0 means no limit. Not in Apache.",
+  tree_capacity_bytes: "Size of the tree that this server's memory allows: the default of treeBytesMax. Not in Apache.",
   local_sessions: 'Sessions known to this server only.',
   open_file_descriptor_count: 'Open files and sockets of the process.',
   max_file_descriptor_count: 'Files and sockets the process may open.',
@@ -75,6 +78,8 @@ export const gaugeSets = {
   quota_bytes_limit_per_namespace: 'Limit on the bytes of data.',
   quota_count_usage_per_namespace: 'Nodes counted against a limit.',
   quota_bytes_usage_per_namespace: 'Bytes counted against a limit.',
+  tree_growth_per_namespace:
+    'From 80 % of treeBytesMax: the bytes that the fastest growing subtree gained in ten minutes. Not in Apache.',
 } as const;
 
 export const counters = {
@@ -141,6 +146,7 @@ export const counters = {
   spans_exported_count: 'Spans that the collector accepted. Not in Apache.',
   spans_dropped_count: 'Spans that were lost because the collector refused them or was too slow. Not in Apache.',
   traces_skipped_count: 'Requests that were not traced because of otel.tracesPerSecond. Not in Apache.',
+  tree_growth_refused: 'Writes that this leader refused because of treeBytesMax. Not in Apache.',
   watches_refused: 'Requests refused because of a limit of watches. Not in Apache.',
   cached_reads: 'Reads that client threads have answered from their caches. Not in Apache.',
   strangers_refused: 'Connections at the quorum and election ports from non-member addresses. Not in Apache.',

@@ -18,7 +18,7 @@ export interface MonitorEntry {
   readonly average: boolean;
 }
 
-const quotaValues: Readonly<Record<GaugeSetName, (quota: QuotaUsage) => number>> = {
+const quotaValues: Readonly<Record<Extract<GaugeSetName, `quota_${string}`>, (quota: QuotaUsage) => number>> = {
   quota_count_limit_per_namespace: (quota) => quota.countLimit,
   quota_bytes_limit_per_namespace: (quota) => quota.bytesLimit,
   quota_count_usage_per_namespace: (quota) => quota.count,
@@ -34,10 +34,7 @@ const decimalGauges: ReadonlySet<string> = new Set(['avg_latency', 'connection_d
 export function* monitorEntries(source: MetricsSource): Generator<MonitorEntry> {
   const { metrics } = source;
   for (const [name, value] of gaugeValues(source)) yield { name, value, average: decimalGauges.has(name) };
-  const quotas = source.quotas();
-  for (const [name, valueOf] of Object.entries(quotaValues)) {
-    for (const quota of quotas) yield whole(`${quota.namespace}_${name}`, valueOf(quota));
-  }
+  for (const [name, key, value] of gaugeSetValues(source)) yield whole(`${key}_${name}`, value);
   for (const [name, counter] of metrics.counters) yield whole(name, counter.value);
   for (const [name, set] of metrics.counterSets) {
     for (const [key, counter] of set.entries()) yield whole(`${key}_${name}`, counter.value);
@@ -62,6 +59,17 @@ function* gaugeValues(source: MetricsSource): Generator<[string, number]> {
     const value = roleValues[name];
     if (value !== undefined) yield [name, value];
   }
+}
+
+/** Metrics need no login, so they reveal only the first name of a path. */
+function* gaugeSetValues(source: MetricsSource): Generator<[name: string, namespace: string, value: number]> {
+  const quotas = source.quotas();
+  for (const [name, valueOf] of Object.entries(quotaValues)) {
+    for (const quota of quotas) yield [name, quota.namespace, valueOf(quota)];
+  }
+  const grown = source.treeWarning?.grown();
+  if (grown !== undefined && grown.path !== '/')
+    yield ['tree_growth_per_namespace', grown.path.split('/')[1], grown.bytes];
 }
 
 function* summaryEntries(name: string, summary: Summary): Generator<MonitorEntry> {
@@ -137,10 +145,7 @@ function sampleOf(name: string, type: 'gauge' | 'counter', value: number, key?: 
 function* samples(source: MetricsSource): Generator<Sample> {
   const { metrics } = source;
   for (const [name, value] of gaugeValues(source)) yield sampleOf(name, 'gauge', value);
-  const quotas = source.quotas();
-  for (const [name, valueOf] of Object.entries(quotaValues)) {
-    for (const quota of quotas) yield sampleOf(name, 'gauge', valueOf(quota), quota.namespace);
-  }
+  for (const [name, key, value] of gaugeSetValues(source)) yield sampleOf(name, 'gauge', value, key);
   for (const [name, counter] of metrics.counters) yield sampleOf(name, 'counter', counter.value);
   for (const [name, set] of metrics.counterSets) {
     for (const [key, counter] of set.entries()) yield sampleOf(name, 'counter', counter.value, key);

@@ -35,7 +35,7 @@ import type { QuotaUsage } from '../metrics/source.ts';
 import { memberStatus, memberGauges } from './member-status.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { ServerMode } from '../util/server-mode.ts';
-import { copyRequestCounters, requestLatency, treeMemoryGauges } from '../metrics/replica-metrics.ts';
+import { copyRequestCounters, requestLatency, treeGauges } from '../metrics/replica-metrics.ts';
 import { processGauges } from '../metrics/process-gauges.ts';
 import { progressGauges } from '../metrics/progress-gauges.ts';
 import { dataDirs } from '../storage/restore.ts';
@@ -49,6 +49,8 @@ import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
 import { connectionStatus } from './connection-status.ts';
 import { SequenceUsage } from './sequence-usage.ts';
+import { TreeWarning } from '../load/tree-warning.ts';
+import type { Logger } from '../logging/logger.ts';
 import type { Autopurge } from '../storage/autopurge.ts';
 
 /** Time a leader stays out of elections after a handover, so that another member wins. */
@@ -63,6 +65,7 @@ interface StatusSources {
   readonly host: EngineHost;
   readonly listener: ClientListener;
   readonly security: Security;
+  readonly logger: Logger;
   readonly audit: AuditLog | undefined;
   readonly disk: Pick<Autopurge, 'gauges' | 'usage'>;
 }
@@ -75,6 +78,7 @@ export class HostStatus implements ServerStatus {
   readonly initialConfiguration: string;
   readonly labels: ServerStatus['labels'];
   readonly load: ServerStatus['load'];
+  readonly treeWarning: TreeWarning;
   readonly version = compatibleVersion;
   readonly metrics: Metrics;
   readonly disk: StatusSources['disk'];
@@ -94,7 +98,7 @@ export class HostStatus implements ServerStatus {
   /** `restore` replaces the tree with a snapshot and resolves to its new zxid. */
   constructor(
     loaded: LoadedConfig,
-    { settings, history, labels, metrics, host, listener, security, audit, disk, load }: StatusSources,
+    { settings, history, labels, metrics, host, listener, security, audit, disk, load, logger }: StatusSources,
     restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
   ) {
     this.restore = async (snapshot) => ({ lastZxid: await restore(snapshot) });
@@ -108,6 +112,7 @@ export class HostStatus implements ServerStatus {
     this.#audit = audit;
     this.disk = disk;
     this.load = load;
+    this.treeWarning = new TreeWarning(load.growth, () => this.#view, logger);
     this.metrics = metrics;
     this.log = new TxnLogMetrics(metrics, host, () => settings.config.fsyncWarningThresholdMs);
   }
@@ -148,6 +153,7 @@ export class HostStatus implements ServerStatus {
 
   tickLate(ms: number): void {
     this.metrics.advanced('jvm_pause_time_ms').record(Math.max(0, Math.round(ms)));
+    this.treeWarning.tick(performance.now());
   }
 
   now(): number {
@@ -201,7 +207,7 @@ export class HostStatus implements ServerStatus {
       client_output_bytes: memory.outputBytes,
       ephemerals_count: tree.ephemeralCount,
       approximate_data_size: tree.dataBytes,
-      ...treeMemoryGauges(tree),
+      ...treeGauges(this.#view, this.mode()),
       global_sessions: sessions.size,
       local_sessions: locals.size,
       connection_drop_probability: this.#view.throttle.shedShare,
@@ -242,17 +248,7 @@ export class HostStatus implements ServerStatus {
   }
 
   quotas(): readonly QuotaUsage[] {
-    const sums = new MetricSet(() => ({ countLimit: 0, bytesLimit: 0, count: 0, bytes: 0 }));
-    for (const quota of this.#view.state.quotas.all()) {
-      if (quota.limits === undefined || quota.limits === 'malformed') continue;
-      const { count, bytes, countHard, bytesHard } = quota.limits;
-      const sum = sums.of(namespaceOf(quota.path));
-      sum.countLimit += countHard > -1 ? countHard : count;
-      sum.bytesLimit += bytesHard > -1 ? bytesHard : bytes;
-      sum.count += quota.count;
-      sum.bytes += quota.bytes;
-    }
-    return [...sums.entries()].map(([namespace, sum]) => ({ namespace, ...sum }));
+    return quotaUsage(this.#view);
   }
 
   *connections(): Iterable<ConnectionStatus> {
@@ -364,6 +360,20 @@ export class HostStatus implements ServerStatus {
   takeSnapshot(): Promise<TakenSnapshot> {
     return takeSnapshotFile(this.#host);
   }
+}
+
+function quotaUsage({ state }: EngineView): QuotaUsage[] {
+  const sums = new MetricSet(() => ({ countLimit: 0, bytesLimit: 0, count: 0, bytes: 0 }));
+  for (const quota of state.quotas.all()) {
+    if (quota.limits === undefined || quota.limits === 'malformed') continue;
+    const { count, bytes, countHard, bytesHard } = quota.limits;
+    const sum = sums.of(namespaceOf(quota.path));
+    sum.countLimit += countHard > -1 ? countHard : count;
+    sum.bytesLimit += bytesHard > -1 ? bytesHard : bytes;
+    sum.count += quota.count;
+    sum.bytes += quota.bytes;
+  }
+  return [...sums.entries()].map(([namespace, sum]) => ({ namespace, ...sum }));
 }
 
 function withoutCertificate(

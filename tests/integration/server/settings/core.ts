@@ -172,6 +172,10 @@ export const coreProofs: Proofs = {
       return create(client, '/q/more');
     }),
   ),
+  treeBytesMax: proof(
+    { 1000: errorCodes.QuotaExceeded, 0: 0, 100000: 0 },
+    asked((client) => create(client, '/a')),
+  ),
   containerCheckIntervalMs: proof({ 1000: '/new', 60000: '/new /a /b' }, asked(containersLeft)),
   containerMaxPerMinute: proof({ 1: '/new /a /b', 10000: '/new' }, asked(containersLeft), oftenContainers),
   containerMaxNeverUsedMs: proof({ 0: '/new', 2000: '' }, asked(containersLeft), oftenContainers),

@@ -67,7 +67,8 @@ export class Monitor {
     };
     const unknown = (Object.keys(figures) as (keyof typeof figures)[]).filter((name) => Number.isNaN(figures[name]));
     for (const name of unknown) figures[name] = 0;
-    const alerts = serverFindings({ status, clockAheadMs: null }).flatMap(([check, findings]) =>
+    const ofTree = new Map(serving.map(({ address }, at) => [address, treeMetrics(metrics[at])]));
+    const alerts = serverFindings({ status, clockAheadMs: null, metrics: ofTree }).flatMap(([check, findings]) =>
       findings.map((one): Alert => ({
         check,
         ...one,
@@ -160,3 +161,11 @@ function ensembleOf({ status: { members, leader, quorum }, config }: Surveyed): 
     reconfigEnabled: false,
   };
 }
+
+/** The metrics that the check of the tree's size reads. Namespaces are left out, as they may lie outside the chroot. */
+const treeMetrics = (fields: Fields): Record<string, number> =>
+  Object.fromEntries(
+    Object.entries(fields)
+      .filter(([name]) => /^zk_(tree_[a-z]+_bytes|learners)$/.test(name))
+      .map(([name, value]) => [name.slice('zk_'.length), Number(value)]),
+  );

@@ -1,6 +1,15 @@
 // corral doctor: diagnoses a running ensemble, a configuration or a data directory, and repairs data directories.
 
-import { describeDiagnosis, diagnose, repair, restoreVote, spaceFindings, tidyUp, voteFindings } from '@corral/server';
+import {
+  describeDiagnosis,
+  diagnose,
+  repair,
+  restoreVote,
+  spaceFindings,
+  tidyUp,
+  treeFindings,
+  voteFindings,
+} from '@corral/server';
 import { historyFindings } from '@corral/server/history';
 import type { DataDirectories } from '@corral/server';
 import type { Command } from 'commander';
@@ -160,6 +169,7 @@ async function examine(directories: DataDirectories, output: OutputFormat, conte
       ...ofFiles.findings,
       ...(await historyFindings(ofFiles)),
       ...(await spaceFindings(ofFiles)),
+      ...treeFindings(ofFiles),
       ...voteFindings(directories),
     ],
   };

@@ -64,7 +64,7 @@ async function scanTree({ client, call }: Task, sequences: Sequences): Promise<T
 }
 
 /** Creates and deletes a node to measure write latency and clock skew. */
-async function tryWrite({ client, call }: Task): Promise<{ writeMs: number | null; clockAheadMs: number | null }> {
+async function tryWrite({ client, call }: Task): Promise<Pick<LiveFacts, 'writeMs' | 'clockAheadMs'>> {
   const began = performance.now();
   try {
     const { path, stat } = await client.create('/corral-doctor-', '', { mode: 'ephemeralSequential', ...call });
@@ -73,6 +73,7 @@ async function tryWrite({ client, call }: Task): Promise<{ writeMs: number | nul
     await client.delete(path, call);
     return { writeMs, clockAheadMs };
   } catch (error) {
+    if (hasCode(error, 'QuotaExceeded')) return { clockAheadMs: null }; // the check of the tree's size says why
     if (hasCode(error, 'NoAuth') || hasCode(error, 'NotReadOnly')) return { writeMs: null, clockAheadMs: null };
     throw error;
   }

@@ -1,12 +1,12 @@
 // Opens the history that a command reads: from a server, a backup or a data directory.
 
 import { readdir } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { keptDirs, logFilesIn, snapshotsIn } from '@corral/core/storage';
 import { pathProblem } from '@corral/protocol';
 import { HistoryError, directoryArchive, labelsInDirectory, observed } from '@corral/server/history';
 import type { Archive, ClientLabels } from '@corral/server/history';
+import { hardMemoryLimit } from '@corral/server/platform';
 import { serversOf } from '../../connection/servers.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
@@ -36,7 +36,7 @@ export interface History {
   readonly hideProgress: () => void;
 }
 
-const memoryMax = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
+const memoryMax = hardMemoryLimit() / 2;
 
 export async function withHistory<T>(invocation: Invocation, work: (history: History) => Promise<T>): Promise<T> {
   const { archive, labels } = await openHistory(invocation);

@@ -6,6 +6,7 @@ import type { JuteReader, JuteWriter } from '@corral/protocol';
 import { swept, watchKinds } from '../../watches/watch-table.ts';
 import type { Identity } from '../../acl/schemes.ts';
 import type { Connection } from '../connection/connection.ts';
+import { descendants } from '../../tree/read-view.ts';
 import type { Context } from '../context/context.ts';
 import { beginReply, endReply, replyHeader } from '../context/reply.ts';
 import { costs } from '../connection/work-budget.ts';
@@ -199,7 +200,7 @@ export function getAllChildrenNumber(request: Request): void {
   const node = readable(request, start, end, isNull, perms.read);
   if (node < 0) return;
   const frame = begin(request);
-  const count = ctx.tree.descendants(node);
+  const count = descendants(ctx.tree, node);
   if (node !== 0) ctx.work.spend(count * costs.descendant);
   // The root counts itself when it is named by the empty string, as in ZooKeeper.
   request.connection.link.out.int(count + (start === end ? 1 : 0));

@@ -30,7 +30,7 @@ import type { SessionOwners } from '../connection/session-owners.ts';
 import type { Leading } from '../context/ordering.ts';
 import { isClientsDeleteContainer, isWrite, prepareReap, prepareSingle } from './prepare.ts';
 import type { Requester } from './prepare.ts';
-import { canGrow, failedAt, prepareMulti } from './prepare-multi.ts';
+import { prepareMulti } from './prepare-multi.ts';
 import { costs } from '../connection/work-budget.ts';
 import { TreeLimit } from './tree-limit.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -226,23 +226,14 @@ export class Proposals {
       const { txn, opcodes: parts } = prepare(this.#ctx, by, body, opcode);
       const fitting = this.#fitting(txn);
       const asked = clientOpcode(opcode);
-      const admitted = this.#withinLimit(by, fitting, asked === opcodes.multi ? parts : undefined);
+      const admitted = this.#limit.check(by.session, fitting, asked === opcodes.multi ? parts : undefined);
       this.#submit(connection, xid, asked, by.session, admitted, fitting === txn ? parts : []);
       return true;
     }
     const prepared = this.#prepare(by, opcode, body);
     if (prepared === undefined) return false;
-    this.#submit(connection, xid, opcode, by.session, this.#withinLimit(by, this.#fitting(asTxn(prepared))));
+    this.#submit(connection, xid, opcode, by.session, this.#limit.check(by.session, this.#fitting(asTxn(prepared))));
     return true;
-  }
-
-  /** A multi counts as a whole, but clients expect one of its `parts` to fail: the first that can grow the tree. */
-  #withinLimit({ session }: Requester, txn: Txn, parts?: readonly number[]): Txn {
-    if (this.#limit.admits(session, txn)) return txn;
-    this.#ctx.outstanding.rollBack();
-    this.#ctx.stats.growthRefused++;
-    const code = errorCodes.QuotaExceeded;
-    return parts === undefined ? asTxn(code) : failedAt(parts, parts.findIndex(canGrow), code).txn;
   }
 
   /**
@@ -269,18 +260,8 @@ export class Proposals {
   }
 
   #prepareReconfiguration(by: Requester, body: JuteReader): Txn | number {
-    const ctx = this.#ctx;
-    const { joiningServers, leavingServers, newMembers, curConfigId } = records.reconfigRequest.read(body);
-    if (!ctx.options.reconfigEnabled) return errorCodes.ReconfigDisabled;
-    if (this.#leading.plan === undefined) return errorCodes.Unimplemented;
-    if (!ctx.access.mayWrite(by.identities, systemPaths.config, perms.write)) return errorCodes.NoAuth;
-    const node = ctx.outstanding.get(systemPaths.config);
-    if (node === undefined) return errorCodes.NoNode;
-    const zxid = nextZxid(this.#lastProposed);
-    const request = { joining: joiningServers, leaving: leavingServers, newMembers, version: curConfigId };
-    const config = this.#leading.plan(request, zxid);
+    const config = planReconfiguration(this.#ctx, this.#leading, by, body, nextZxid(this.#lastProposed));
     if (typeof config === 'number') return config;
-    if (!ctx.permissions.allows(node.acl, perms.write, by.identities)) return errorCodes.NoAuth;
     this.#reconfiguration = config;
     const data = encodeText(formatEnsembleConfig(config));
     return { kind: 'setData', code: 16, path: systemPaths.config, data, version: -1 };
@@ -369,6 +350,27 @@ export class Proposals {
       if (connection.waiting.length > 0) admission.release(connection);
     }
   }
+}
+
+/** Validates a reconfig, and returns the new configuration or an error code. */
+function planReconfiguration(
+  ctx: Context,
+  leading: Leading,
+  by: Requester,
+  body: JuteReader,
+  zxid: Zxid,
+): EnsembleConfig | number {
+  const { joiningServers, leavingServers, newMembers, curConfigId } = records.reconfigRequest.read(body);
+  if (!ctx.options.reconfigEnabled) return errorCodes.ReconfigDisabled;
+  if (leading.plan === undefined) return errorCodes.Unimplemented;
+  if (!ctx.access.mayWrite(by.identities, systemPaths.config, perms.write)) return errorCodes.NoAuth;
+  const node = ctx.outstanding.get(systemPaths.config);
+  if (node === undefined) return errorCodes.NoNode;
+  const request = { joining: joiningServers, leaving: leavingServers, newMembers, version: curConfigId };
+  const config = leading.plan(request, zxid);
+  if (typeof config === 'number') return config;
+  if (!ctx.permissions.allows(node.acl, perms.write, by.identities)) return errorCodes.NoAuth;
+  return config;
 }
 
 /** Handles a proposal whose digest did not match the applied tree. This is a local defect, so stop sending digests. */

@@ -1,12 +1,13 @@
 // The leader refuses a write whose net growth would take the tree above `treeBytesMax`. Above the limit lies a reserve
 // for small writes that add no persistent node, so that locks, registrations and queue consumers keep working.
 
-import { opcodes, systemPaths } from '@corral/protocol';
+import { errorCodes, opcodes, systemPaths } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import type { CreateTxn, Txn } from '../../log/txn.ts';
 import type { Context } from '../context/context.ts';
 import { sizeOfNode } from '../context/pending-size.ts';
+import { canGrow, failedAt } from './prepare-multi.ts';
 
 /** The largest net growth of a write that may use the reserve. */
 const smallBytesMax = 8 << 10;
@@ -53,8 +54,19 @@ export class TreeLimit {
     this.#ctx = ctx;
   }
 
-  /** Decides on the current request. If it passes, it must be proposed. */
-  admits(session: SessionId, txn: Txn): boolean {
+  /**
+   * Returns the transaction to propose for the current request: `txn`, or its refusal. A multi counts as a whole, but
+   * clients expect one of its `parts` to fail, so the first that can grow the tree does.
+   */
+  check(session: SessionId, txn: Txn, parts?: readonly number[]): Txn {
+    if (this.#admits(session, txn)) return txn;
+    this.#ctx.outstanding.rollBack();
+    this.#ctx.stats.growthRefused++;
+    const code = errorCodes.QuotaExceeded;
+    return parts === undefined ? { kind: 'error', code } : failedAt(parts, parts.findIndex(canGrow), code).txn;
+  }
+
+  #admits(session: SessionId, txn: Txn): boolean {
     const { options, outstanding, sessions } = this.#ctx;
     const { before, growth } = outstanding.treeSize;
     const limit = options.treeBytesMax || Infinity;

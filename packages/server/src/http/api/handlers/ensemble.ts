@@ -13,7 +13,9 @@ import {
 } from '../../../cluster/index.ts';
 import type { ClusterStatus, Preview } from '../../../cluster/index.ts';
 import { healthOf } from '../../../cluster/members.ts';
+import { treeGauges } from '../../../metrics/replica-metrics.ts';
 import type { Call, Handlers } from '../context/call.ts';
+import { PastAccess } from '../operations/past-access.ts';
 import { Survey, askMsMax, ensembleJson } from '../operations/survey.ts';
 import { treeFacts } from '../operations/tree-checks.ts';
 import { LocalConnection } from '../session/local-connection.ts';
@@ -51,11 +53,14 @@ async function overview(status: ClusterStatus, call: Call): Promise<RouteOutput<
     session_passwords_keyed: Number(passwords.areKeyed),
     members_unauthenticated: facts.roleGauges().members_unauthenticated,
     access_rules_enabled: Number(facts.hasAccessRules()),
+    ...treeGauges(host.engine.inspect(), facts.mode()),
   };
+  const grown = facts.treeWarning?.grown();
   const found = findingsByCheck({
     status,
     tree: await scans.run((pace) => treeFacts(new TreeReader(call), pace), signal),
     clockAheadMs: null,
+    grownSubtree: grown && new PastAccess(call).seesName(grown.path, grown.zxid) ? grown.path : undefined,
     metrics: new Map([[ensemble.members.find(({ isSelf }) => isSelf)?.address ?? 'this server', own]]),
   });
   let apiWatches = 0;

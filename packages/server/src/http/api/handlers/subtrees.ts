@@ -10,23 +10,29 @@ import { planChange } from '../subtrees/plan.ts';
 import { exportOf } from '../subtrees/source.ts';
 import { refusalFor } from '../web/callers.ts';
 
-/** Each request holds its subtree in memory. */
-const runningMax = 2;
+/** Each request holds its subtree in memory, so one runs and the other waits. */
+const requestsMax = 2;
 
 function limiter(what: string) {
-  let running = 0;
+  let requests = 0;
+  let previous: Promise<unknown> = Promise.resolve();
   return async <T>(call: TreeCall, work: () => Promise<T>): Promise<T> => {
     const refusal = refusalFor(call.caller, 'read');
     if (refusal !== undefined) throw refusal;
-    if (running === runningMax)
-      throw new ProblemError('TooManyRequests', `${runningMax} ${what} are in progress, which is the limit`);
-    running++;
+    if (requests === requestsMax)
+      throw new ProblemError('TooManyRequests', `${requestsMax} ${what} are in progress, which is the limit`);
+    requests++;
+    const result = previous.then(() => {
+      call.signal.throwIfAborted();
+      return work();
+    });
+    previous = Promise.allSettled([result]).then(() => undefined);
     try {
-      return await work();
+      return await result;
     } catch (error) {
       throw error instanceof HistoryError ? new ProblemError('Conflict', error.message) : error;
     } finally {
-      running--;
+      requests--;
     }
   };
 }

@@ -2,6 +2,7 @@
 
 import { ProblemError, problemOf } from '@corral/api';
 import { byteText, errorCodes, opcodes, systemPaths } from '@corral/protocol';
+import { memoryLimits } from '../../../config/memory-limits.ts';
 import { nodeAt } from '../../../history/nodes.ts';
 import type { NodeState } from '../../../history/nodes.ts';
 import { inTurns } from '../../../history/writer/goal.ts';
@@ -11,7 +12,7 @@ import type { Call } from '../context/call.ts';
 import { PastAccess } from './past-access.ts';
 
 /** Memory limit of a restore, for the past and the live subtree each. It is low because the plan is on the JS heap. */
-export const memoryMax = 32 << 20;
+export const memoryMax = memoryLimits(0).subtreeBytesMax;
 export const liveNodeBytes = 200;
 
 /** It finds nodes by path, as node indexes may be reused while it yields. `bytesMax` limits what it reads after each sync. */

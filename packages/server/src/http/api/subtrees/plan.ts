@@ -53,8 +53,23 @@ async function planCopy(nodes: SourceNode[], change: Change<'import' | 'copy'>, 
   throw new ProblemError('NodeExists', `${listText(conflicts)} with other data; choose to keep or to overwrite it`);
 }
 
+/** Stops reading once the move cannot fit a request, in which a node takes over a quarter of what is counted for it. */
+async function readMoved(change: Change<'move'>, call: TreeCall): ReturnType<typeof readSource> {
+  const { requestBytesMax } = call.tree;
+  if (4 * requestBytesMax >= memoryMax) return readSource(change, call);
+  try {
+    return await readSource(change, call, 4 * requestBytesMax);
+  } catch (error) {
+    if (!(error instanceof ProblemError) || error.problem.code !== 'TooLarge') throw error;
+    // `corral console` assumes the default limit until it has asked.
+    if (await call.tree.live(memoryMax).accepts(requestBytesMax + 1)) return readSource(change, call);
+    const advice = 'A move is one transaction; copy and then delete instead';
+    throw new ProblemError('TooLarge', `the subtree exceeds the server's jute.maxbuffer. ${advice}`);
+  }
+}
+
 async function planMove(tops: readonly string[], change: Change<'move'>, call: TreeCall): Promise<Plan> {
-  const { nodes, skipped, live: source } = await readSource(change, call);
+  const { nodes, skipped, live: source } = await readMoved(change, call);
   if (skipped.length > 0) throw new ProblemError('Conflict', `${skipped[0].path} is ephemeral and cannot be moved`);
   const goal = await goalOfCopy(nodes, { ...change, existing: { expected: null }, onTarget: budget() });
   const live = await readVisible(call.tree.live(memoryMax), goal);

@@ -33,8 +33,12 @@ export function topsOf({ path, children }: Selection): string[] {
 }
 
 /** Throws NoAuth if a node is unreadable. Missing subtrees are left out. */
-export async function readSubtrees(tops: readonly string[], call: TreeCall): Promise<LiveNodes> {
-  const tree = call.tree.live(memoryMax);
+export async function readSubtrees(
+  tops: readonly string[],
+  call: TreeCall,
+  bytesMax: number = memoryMax,
+): Promise<LiveNodes> {
+  const tree = call.tree.live(bytesMax);
   await tree.sync();
   // Each sync would reset the memory limit.
   const reader: LiveTree = {
@@ -63,9 +67,9 @@ function writable(acl: readonly Acl[], path: string): readonly Acl[] {
 }
 
 /** Reads a selection whose data the caller will be able to see, at another path or in a file. */
-export async function readSource(selection: Selection & { readonly acl: boolean }, call: TreeCall) {
+export async function readSource(selection: Selection & { readonly acl: boolean }, call: TreeCall, bytesMax?: number) {
   const tops = topsOf(selection);
-  const live = await readSubtrees(tops, call);
+  const live = await readSubtrees(tops, call, bytesMax);
   const missing = tops.find((top) => !live.has(top));
   if (missing !== undefined) throw new ProblemError('NoNode', `${missing} does not exist`, { path: missing });
   const [nodes, skipped]: [SourceNode[], Skipped[]] = [[], []];
