@@ -112,3 +112,7 @@ export { ThreadHub } from './threads/thread-hub.ts';
 export type { CacheSource, ThreadChannel } from './threads/thread-hub.ts';
 export type { LinkEvents, ThreadLink } from './threads/thread-link.ts';
 export { ChurnMap } from './base/churn-map.ts';
+export { cutLog } from './log/log-cut.ts';
+export { repairCommand } from './log/log-faults.ts';
+export { logEndBytes } from './log/log-codec.ts';
+export { isDiskFull } from './log/files.ts';

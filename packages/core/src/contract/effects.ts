@@ -122,8 +122,6 @@ export interface EnsembleHost extends Host {
   writeRoster(op: DiskOp, text: string): void;
   /** Records that this server must start without a vote. The next write of currentEpoch clears the mark. */
   markNoVote(op: DiskOp): void;
-  /** Records the present snapshots and logs as the whole history, so that a start misses no other file. */
-  acceptHistory(op: DiskOp): void;
   /** Removes the transactions after `zxid` from the disk. With `aside`, the old history is kept there. */
   truncate(op: DiskOp, zxid: Zxid, aside: Aside | undefined): void;
   /**

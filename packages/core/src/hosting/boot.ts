@@ -1,7 +1,6 @@
 // Startup on a data directory: recover the state, let the host build an engine from it, and, on a new server, write the
 // initial snapshot before serving.
 
-import { formatZxid } from '@corral/protocol';
 import type { SnapshotSource } from '../contract/effects.ts';
 import { historyIdFile, readHistoryIdFile, removeEpochCopies, writeEpochFile } from '../log/epoch-files.ts';
 import type { Files } from '../log/files.ts';
@@ -69,20 +68,16 @@ export function bootMember(files: Files, options: MemberBoot, makeState: () => R
   const noVote: NoVoteReason[] = epochs.isLost ? ['lostEpoch'] : [];
   if (epochs.current < 0) noVote.push('setAside');
   if (isEmpty) noVote.push('empty');
-  const suspend = (reason: NoVoteReason, cause: string, or = ''): void => {
+  const suspend = (reason: NoVoteReason, cause: string): void => {
     noVote.push(reason);
-    notes.push(`${cause}: this server has no vote until a leader has sent it a snapshot${or}`);
+    notes.push(`${cause}: this server has no vote until a leader has sent it a snapshot`);
   };
   if (result.missingFile === undefined) recordHistory(files, options);
-  else if (result.isOlderCopy) suspend('rolledBack', olderCopy(result), ', or all voters have the same history');
   else suspend('unverified', `${result.missingFile} is listed in ${snapDir}/${newestLogFile}, but missing or empty`);
   if (digestEnabled && result.target.hasDiverged)
     suspend('unverified', 'the tree does not match the last digest in the log');
   return restored(result, { roster, notes }, { epochs, noVote, isEmpty });
 }
-
-const olderCopy = ({ lastZxid, missingFile }: RecoveryResult<unknown>): string =>
-  `the history is intact up to ${formatZxid(lastZxid)}, but older than recorded (${missingFile} is missing)`;
 
 /** Warns if exactly one of Corral's own metadata files is missing. After Apache used the directory, several are. */
 function absentFiles(files: Files, dir: string): string[] {
@@ -101,18 +96,13 @@ function absentFiles(files: Files, dir: string): string[] {
 export function bootStandalone(files: Files, options: StandaloneBoot, makeState: () => RestoredState): Restored {
   const { snapDir } = options;
   if (isSetAside(files, snapDir)) throw historyIsSetAside(snapDir);
-  const result = recover(files, options, makeState);
+  const result = recover(files, { ...options, needsAllFiles: true }, makeState);
   cutKept(files, options, result.lastZxid);
   // Running standalone forks a member's history, even if the zxids look the same.
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
   const roster = restoreRoster(files, snapDir, options.newKey);
   removeEpochCopies(files, snapDir);
-  if (result.isOlderCopy) roster.notes.push(`${olderCopy(result)}: it is served as a restored backup`);
-  if (result.missingFile === undefined || result.isOlderCopy) recordHistory(files, options);
-  else
-    roster.notes.push(
-      `${result.missingFile} is missing or empty: its transactions may be lost. Put it back, or restore a backup`,
-    );
+  recordHistory(files, options);
   return restored(result, roster, { epochs: { accepted: 0, current: 0 }, noVote: [], isEmpty: false });
 }
 

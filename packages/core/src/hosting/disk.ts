@@ -154,15 +154,6 @@ export class Disk {
     this.#do(op, this.inTurn(this.#writeMetadata(copyOf('currentEpoch'), encodeText(copyMarks.noVote))), done);
   }
 
-  acceptHistory(op: DiskOp, done: Done): void {
-    this.#rewrite(
-      op,
-      Infinity,
-      this.#withLogClosed(() => undefined),
-      done,
-    );
-  }
-
   /** Removes the transactions after `zxid`. */
   truncate(op: DiskOp, zxid: Zxid, done: Done, aside?: Aside): void {
     this.#rewrite(

@@ -3,6 +3,7 @@
 
 import { ProtocolError } from '@corral/protocol';
 import type { Files } from '../log/files.ts';
+import { logEndBytes } from '../log/log-codec.ts';
 import { readSnapshotInto } from '../log/recovery.ts';
 import type { Task } from './steps.ts';
 import type { LogFile, NewFile, Storage } from './storage.ts';
@@ -140,6 +141,7 @@ export class PlainStorage implements Storage {
         this.#durably(path, () => {
           if (header !== undefined) disk.write(path, 0, header);
           disk.truncate(path, size);
+          disk.truncate(path, size + logEndBytes);
         }),
     };
     const create = this.#durably(path, () => {

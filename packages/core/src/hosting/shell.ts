@@ -135,10 +135,6 @@ export class Shell implements EnsembleHost {
     this.disk.markNoVote(op, this.#answer(op));
   }
 
-  acceptHistory(op: DiskOp): void {
-    this.disk.acceptHistory(op, this.#answer(op));
-  }
-
   truncate(op: DiskOp, zxid: Zxid, aside: Aside | undefined): void {
     this.disk.truncate(
       op,

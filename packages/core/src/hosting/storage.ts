@@ -40,7 +40,7 @@ export interface LogFile {
    * the next.
    */
   read(size: number): Iterable<Uint8Array>;
-  /** Replaces the first bytes by `header`, truncates the file to `size`, syncs it and closes it. */
+  /** Replaces the first bytes by `header`, ends the file at `size` with `logEndBytes` zeros, syncs it and closes it. */
   finish(size: number, header?: Uint8Array): Task;
 }
 

@@ -24,8 +24,6 @@ export interface Files {
   rename(from: string, to: string): void;
   /** Durably gives a file a second name, without copying it where the file system allows. */
   link?(from: string, to: string): void;
-  /** True if `path` was put in place after `other` was last written. Absent if files have no times. */
-  isNewer?(path: string, other: string): boolean;
   /** Creates a directory with its parents when missing, durably. */
   makeDir(dir: string): void;
   /** Deletes a file, durably. */
@@ -49,4 +47,18 @@ export interface HistoryDirs {
 export function linkOrCopy(files: Files, from: string, to: string): void {
   if (files.link !== undefined) files.link(from, to);
   else files.writeDurably(to, files.read(from, 0, files.size(from)));
+}
+
+export const isDiskFull = (error: unknown): boolean =>
+  ['ENOSPC', 'EDQUOT'].includes((error as { code?: string } | undefined)?.code ?? '');
+
+/** Runs work that is not worth halting the server. False if the disk is full. */
+export function unlessFull(work: () => void): boolean {
+  try {
+    work();
+    return true;
+  } catch (error) {
+    if (isDiskFull(error)) return false;
+    throw error;
+  }
 }

@@ -6,9 +6,10 @@
 import { decodeText, encodeText } from '@corral/protocol';
 import { reaching } from './disk-plan.ts';
 import { logFilesIn, newestFirst, snapshotsIn } from './file-names.ts';
-import { linkOrCopy } from './files.ts';
+import { linkOrCopy, unlessFull } from './files.ts';
 import type { Files, HistoryDirs } from './files.ts';
-import { findCut } from './log-cut.ts';
+import { logEndBytes } from './log-codec.ts';
+import { cutLog, findCut } from './log-cut.ts';
 
 /** Holds a zxid that no kept log exceeds, so that a start or a TRUNC need not read them. */
 const boundFile = 'upTo';
@@ -44,7 +45,7 @@ export function keepHistory(files: Files, dirs: HistoryDirs, zxid: number, share
     if (last === undefined) return;
     const partial = `${kept.logDir}/${partialFile}`;
     link(`${dirs.logDir}/${last.name}`, kept.logDir, partialFile);
-    if (cutLog(files, partial, upTo)) files.rename(partial, `${kept.logDir}/${last.name}`);
+    if (cutAfter(files, partial, upTo)) files.rename(partial, `${kept.logDir}/${last.name}`);
   });
   discard(files, kept.logDir, partialFile);
 }
@@ -65,14 +66,14 @@ export function cutKept(files: Files, dirs: HistoryDirs, zxid: number): void {
     if (file.zxid > zxid) files.remove(`${file.dir}/${file.name}`);
   const last = logs.findLast((log) => log.zxid <= zxid);
   if (last === undefined || boundOf(files, kept.logDir) <= zxid) return;
-  cutLog(files, `${kept.logDir}/${last.name}`, zxid);
+  cutAfter(files, `${kept.logDir}/${last.name}`, zxid);
   unlessFull(() => setBound(files, kept.logDir, zxid));
 }
 
 /** Returns false if it removed the log instead: no record is left, or there is no space for the shorter copy. */
-function cutLog(files: Files, path: string, zxid: number): boolean {
+function cutAfter(files: Files, path: string, zxid: number): boolean {
   const { offset, last } = findCut(files, path, zxid);
-  if (last !== undefined && (offset === files.size(path) || unlessFull(() => files.truncate(path, offset))))
+  if (last !== undefined && (offset + logEndBytes >= files.size(path) || unlessFull(() => cutLog(files, path, offset))))
     return true;
   files.remove(path);
   return false;
@@ -89,15 +90,4 @@ const setBound = (files: Files, dir: string, zxid: number): void =>
 
 function discard(files: Files, dir: string, name: string): void {
   if (files.list(dir).includes(name)) files.remove(`${dir}/${name}`);
-}
-
-/** False if the disk is full. The past is not worth halting the server. */
-function unlessFull(work: () => void): boolean {
-  try {
-    work();
-    return true;
-  } catch (error) {
-    if (['ENOSPC', 'EDQUOT'].includes((error as { code?: string }).code ?? '')) return false;
-    throw error;
-  }
 }

@@ -1,8 +1,9 @@
-// Finds the offset at which a log passes a zxid.
+// Finds the offset at which a log passes a zxid, and ends the log there.
 
 import type { Zxid } from '@corral/protocol';
+import { unlessFull } from './files.ts';
 import type { Files } from './files.ts';
-import { logHeaderBytes } from './log-codec.ts';
+import { logEndBytes, logFileHeader, logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 
 /** The position at which a log is truncated. */
@@ -20,4 +21,13 @@ export function findCut(files: Files, path: string, zxid: number): Cut {
   for (let record = scanner.next(); record !== undefined && record.zxid <= zxid; record = scanner.next())
     cut = { path, offset: record.end, last: record.zxid };
   return cut;
+}
+
+/** Durably makes a finished log of the first `offset` bytes. */
+export function cutLog(files: Files, path: string, offset: number): void {
+  files.truncate(path, offset);
+  // The header of an open log may record a later durable offset.
+  files.rewrite(path, 0, logFileHeader());
+  unlessFull(() => files.rewrite(path, offset, new Uint8Array(logEndBytes)));
+  files.sync(path);
 }

@@ -5,8 +5,10 @@ import type { Zxid } from '@corral/protocol';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 
+/** A server adds its directories. */
+export const repairCommand = 'corral doctor --repair';
 /** Ends the advice in a recovery error if a repair can keep the transactions before the damage. */
-export const orRepair = 'or accept the loss: `corral doctor --repair --dry-run` shows what would be lost';
+export const orRepair = `or accept the older data with \`${repairCommand}\`; --dry-run shows what would be lost`;
 
 /** Describes missing transactions between the zxid `last` and this record. */
 export const gap = (file: string, { offset, zxid }: LogRecord, last: Zxid): RefusalFacts => ({
@@ -73,4 +75,18 @@ export const emptied = (file: string, first: Zxid): RefusalFacts => ({
   lostFrom: first,
   problem: 'the newest transaction log of this server has lost all its transactions',
   advice: `restore the file from a backup, ${orRepair}`,
+});
+
+export const cutShort = (file: string, offset: number, durableTo: number, last: Zxid): RefusalFacts => ({
+  file,
+  offset,
+  lostFrom: (last + 1) as Zxid,
+  problem: `the log ends here, but its header records that it was durable up to offset ${durableTo}`,
+  advice: `restore the whole file, ${orRepair}`,
+});
+
+export const missing = (file: string): RefusalFacts => ({
+  file,
+  problem: 'this file is part of the recorded history, but is missing or empty, so transactions may be lost',
+  advice: `put the file back, ${orRepair}`,
 });

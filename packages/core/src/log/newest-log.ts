@@ -9,6 +9,7 @@ import type { NamedFile } from './file-names.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
+import { orRepair } from './log-faults.ts';
 
 export const newestLogFile = 'newestLog';
 /** A newer list in the log directory. It replaces `newestLog` until that file has caught up. */
@@ -41,9 +42,6 @@ export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): v
 /** The snapshot named in the `newestLog` file, if its zxid is after `loaded`. */
 export const newerSnapshot = (files: Files, dirs: HistoryDirs, loaded: Zxid): NamedFile | undefined =>
   snapshotsIn(listedPaths(files, dirs).map(nameOf)).find(({ zxid }) => zxid > loaded);
-
-export const listedLogs = (files: Files, dirs: HistoryDirs): NamedFile[] =>
-  logFilesIn(listedPaths(files, dirs).map(nameOf));
 
 /** The logs named in `newestLog` that are not `present` and may have held transactions after snapshot `loaded`. */
 export function missingLogs(files: Files, dirs: HistoryDirs, loaded: Zxid, present: readonly NamedFile[]): NamedFile[] {
@@ -82,20 +80,17 @@ export function listedPaths(files: Files, dirs: HistoryDirs): string[] {
     .filter((line) => line !== '');
 }
 
-/**
- * Returns a refusal if the newest listed log starts after `last` and is missing, with no later log in its place. Throws
- * one if that log is in another directory.
- */
-export function lostNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): RecoveryRefused | undefined {
+/** Throws RecoveryRefused if the newest listed log starts after `last` and is missing, with no later log in its place. */
+export function checkNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): void {
   const { logDir } = dirs;
   const path = readNewestLog(files, dirs);
   const at = path.lastIndexOf('/');
   const [dir, name] = [path.slice(0, at), path.slice(at + 1)];
   const [expected] = logFilesIn([name]);
-  if (expected === undefined || expected.zxid <= last) return undefined;
+  if (expected === undefined || expected.zxid <= last) return;
   const standsIn = (log: NamedFile): boolean =>
     log.zxid === expected.zxid || (log.zxid > expected.zxid && files.size(`${logDir}/${log.name}`) > logHeaderBytes);
-  if (logFilesIn(files.list(logDir)).some(standsIn)) return undefined;
+  if (logFilesIn(files.list(logDir)).some(standsIn)) return;
   if (dir !== logDir && files.list(dir).includes(name)) {
     throw new RecoveryRefused({
       file: path,
@@ -104,13 +99,11 @@ export function lostNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): Reco
       advice: 'set dataLogDir as it was, or move the log files to the new directory',
     });
   }
-  return new RecoveryRefused({
+  throw new RecoveryRefused({
     file: path,
     isDamage: true,
     problem: 'the newest transaction log of this server is gone',
     lostFrom: expected.zxid,
-    advice:
-      'put the file back, or restore a backup; in an ensemble: empty this directory and let the server fetch its data; ' +
-      `to start without these transactions, as after restoring an older copy, delete ${newestLogFiles(files, dirs).join(' and ')}`,
+    advice: `put the file back, ${orRepair}`,
   });
 }

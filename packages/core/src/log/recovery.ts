@@ -7,14 +7,12 @@ import type { Acl, SessionId, Zxid } from '@corral/protocol';
 import { follows } from '../base/continuity.ts';
 import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import type { NamedFile } from './file-names.ts';
-import type { Files } from './files.ts';
+import type { Files, HistoryDirs } from './files.ts';
 import * as faults from './log-faults.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
-import { MissingFiles } from './missing-files.ts';
-import type { Completeness, CompletenessOptions } from './missing-files.ts';
-import { isNewestLog } from './newest-log.ts';
+import { checkNewestLog, isNewestLog, missingLogs, newerSnapshot } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 import { Repairs } from './repairs.ts';
@@ -39,16 +37,22 @@ export interface RecoveryTarget {
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void;
 }
 
-export interface RecoveryOptions extends CompletenessOptions {
+export interface RecoveryOptions extends HistoryDirs {
+  /** False with forceSync=no, where a power loss may take any part of the open log. */
+  readonly forceSync?: boolean;
   /** Replay a log from nothing when there is no snapshot at all (snapshot.trust.empty). */
   readonly trustEmptySnapshot?: boolean;
+  /** Refuse a `missingFile`, because no leader can replace this history. */
+  readonly needsAllFiles?: boolean;
   /** For tools: neither repair nor sync any file. */
   readonly readOnly?: boolean;
   /** Reports recovery progress after every file, and periodically within a long log. */
   readonly progress?: (step: { readonly file: string; readonly replayed: number }) => void;
 }
 
-export interface RecoveryResult<T> extends Completeness {
+export interface RecoveryResult<T> {
+  /** A recorded file that is missing or empty although the zxids show no gap. Such a history must not be served. */
+  readonly missingFile: string | undefined;
   readonly target: T;
   /** Zxid of the last recovered transaction; 0 if there is none. */
   readonly lastZxid: Zxid;
@@ -106,9 +110,10 @@ class Recovery<T extends RecoveryTarget> {
     const logs = logFilesIn(this.#files.list(logDir));
     const loaded = this.#loadSnapshot(snapshotsIn(this.#files.list(snapDir)), logs);
     this.#last = loaded.snapshot?.zxid ?? zxidZero;
-    const missing = new MissingFiles(this.#files, this.#options, this.#last);
-    const unproven = missing.unread;
-    for (const { zxid } of loaded.skipped) unproven.add(zxid);
+    const from = this.#last;
+    checkNewestLog(this.#files, this.#options, from);
+    const newer = newerSnapshot(this.#files, this.#options, from);
+    const unproven = new Set<number>([...loaded.skipped, ...(newer ? [newer] : [])].map(({ zxid }) => zxid));
     const needed = logsAfter(logs, this.#last);
     needed.forEach((log, index) => {
       const following = needed.slice(index + 1).find((later) => this.#hasRecords(later));
@@ -116,12 +121,14 @@ class Recovery<T extends RecoveryTarget> {
     });
     this.#checkSkipped(loaded, unproven);
     const present = logs.filter((log) => !this.#empty.has(log));
-    const { missingFile, isOlderCopy } = missing.check(present, this.#lastInLog);
+    const lost = missingLogs(this.#files, this.#options, from, present).at(0);
+    const missingFile =
+      newer && unproven.has(newer.zxid) ? `${snapDir}/${newer.name}` : lost && `${logDir}/${lost.name}`;
+    if (missingFile !== undefined && this.#options.needsAllFiles === true) throw this.#damage(faults.missing(missingFile));
     this.#retireCoveredLogs(logs, loaded);
     if (this.#options.readOnly !== true) this.#repairs.settle(missingFile === undefined);
     return {
       missingFile,
-      isOlderCopy,
       target: loaded.target,
       lastZxid: this.#last,
       snapshotFile: loaded.snapshot?.name,
@@ -239,6 +246,10 @@ class Recovery<T extends RecoveryTarget> {
     this.#options.progress?.({ file: path, replayed: this.#replayed });
     if (previous < 0 && scanner.ending.kind !== 'damaged') this.#checkWasEmpty(path, log);
     this.#settleEnding(path, log, following, scanner.ending);
+    const { ending, openFrom = 0 } = scanner;
+    const isContinued = following !== undefined && following.zxid <= this.#last + 1;
+    if (ending.offset < openFrom && !isContinued && this.#options.forceSync !== false)
+      throw this.#damage(faults.cutShort(path, ending.offset, openFrom, this.#last));
     if (scanner.openFrom !== undefined && following === undefined) this.#repairs.close(path);
   }
 

@@ -1,7 +1,8 @@
 // Collects the disk changes of a recovery and applies them at its end, so that a refused start changes nothing.
 
 import { markBytes, readMark } from './durable-mark.ts';
-import { logFileHeader } from './log-codec.ts';
+import { logEndBytes, logFileHeader } from './log-codec.ts';
+import { cutLog } from './log-cut.ts';
 import { sectorBytes } from './log-scanner.ts';
 import { forgetNewestLog, isListed } from './newest-log.ts';
 import { logFilesIn } from './file-names.ts';
@@ -37,7 +38,7 @@ export class Repairs {
     const start = readMark(this.#files.read(path, end, markBytes), 0, end);
     if (start !== undefined) this.#rewrites.push(() => this.#files.rewrite(path, start, end + markBytes - start));
     // The page cache may have dropped just the page with the durability mark. Truncating rewrites the whole file.
-    else if (end % sectorBytes === 0 && end < this.#files.size(path)) this.cut(path, end);
+    else if (end % sectorBytes === 0 && end + logEndBytes < this.#files.size(path)) this.cut(path, end);
   }
 
   /** Schedules the removal of an unneeded log, whose name the next log may need. */
@@ -51,7 +52,7 @@ export class Repairs {
 
   /** Schedules a truncation. Nothing after `offset` may have been acknowledged. */
   cut(path: string, offset: number): void {
-    this.#changes.push(() => this.#files.truncate(path, offset));
+    this.#changes.push(() => cutLog(this.#files, path, offset));
   }
 
   /** Schedules marking a log as closed, after its other repairs. From then on, a hole in it is damage. */

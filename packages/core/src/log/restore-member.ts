@@ -56,7 +56,7 @@ function restore<T extends RecoveryTarget>(
   makeTarget: () => T,
 ): RestoredMember<T> {
   checkInstalledSnapshot(files, options);
-  const result = recover(files, { ...options, hasPeers: options.maySetAside }, makeTarget);
+  const result = recover(files, options, makeTarget);
   const hasNothing = result.snapshotFile === undefined && result.replayed === 0;
   const isEmpty = hasNothing && (!options.mayBegin || isSetAside(files, options.snapDir));
   const epochs = restoreEpochs(files, options.snapDir, result.lastZxid, isEmpty);

@@ -6,7 +6,7 @@ import { logFilesIn, newestFirst, snapshotsIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { cutKept } from './kept-history.ts';
 import { logHeaderBytes } from './log-codec.ts';
-import { findCut } from './log-cut.ts';
+import { cutLog, findCut } from './log-cut.ts';
 import { forgetNewestLog } from './newest-log.ts';
 import { keepAside } from './set-aside.ts';
 import type { Aside } from './set-aside.ts';
@@ -34,5 +34,5 @@ export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, 
   if (cut === undefined) return;
   // Remove a log without records, because the next log may need its name.
   if (cut.offset <= logHeaderBytes) files.remove(cut.path);
-  else files.truncate(cut.path, cut.offset);
+  else cutLog(files, cut.path, cut.offset);
 }

@@ -29,8 +29,6 @@ const guards = {
   setAside: { clearedBy: [] },
   /** At startup, a file inside the history was missing, or the tree did not match the last logged digest. */
   unverified: { clearedBy: [], isTreeSuspect: true },
-  /** The history is intact, but lacks files that this server recorded. */
-  rolledBack: { clearedBy: ['sameHistory'], isTreeSuspect: true },
   /** There is no snapshot or log. */
   empty: { clearedBy: ['newEnsemble', 'sameHistory'] },
   /** An epoch file was missing or stale, or a synchronization that was to restore the vote was interrupted. */

@@ -129,11 +129,6 @@ export class ZabDisk {
     if (!this.#needsSnapshot) this.#parts.host.markNoVote(this.#ops.start(nothing));
   }
 
-  /** Makes the next start accept a history that is older than recorded. */
-  acceptHistory(): void {
-    this.#parts.host.acceptHistory(this.#ops.start(nothing));
-  }
-
   writeRoster(text: string): void {
     this.#parts.host.writeRoster(this.#ops.start(nothing), text);
   }

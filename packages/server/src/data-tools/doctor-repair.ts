@@ -5,6 +5,7 @@ import * as path from 'node:path';
 import {
   LogScanner,
   RecoveryRefused,
+  cutLog,
   isNewestLog,
   logFilesIn,
   logHeaderBytes,
@@ -174,7 +175,7 @@ class RepairPlan {
     const copy = this.#quarantined(file);
     this.#files.copy(file, copy);
     this.#actions.push(`${this.#conjugate('copy')} ${file} to ${copy}`);
-    this.#files.truncate(file, bytes);
+    cutLog(this.#files, file, bytes);
     this.#actions.push(`${this.#conjugate('cut')} ${file} to its ${bytes} intact bytes`);
   }
 

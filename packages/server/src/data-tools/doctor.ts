@@ -113,7 +113,7 @@ function tryStart(files: Files, snapDir: string, logDir: string): Start {
   try {
     const { lastZxid, notes, snapshotFile, replayed, missingFile } = recover(
       files,
-      { snapDir, logDir, readOnly: true },
+      { snapDir, logDir, readOnly: true, needsAllFiles: !files.list(snapDir).includes('acceptedEpoch') },
       emptyTarget,
     );
     const from = snapshotFile === undefined ? 'without a snapshot' : `from ${snapshotFile}`;

@@ -1,7 +1,7 @@
 // Turns a startup error into one sentence with advice. Only unexpected errors keep their stack trace.
 
-import { RecoveryRefused } from '@corral/core';
 import { byteText } from '@corral/protocol';
+import { RecoveryRefused, repairCommand } from '@corral/core';
 import { ConfigError } from '../config/load.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { availableMemory, treeCapacity } from '../config/memory-limits.ts';
@@ -9,6 +9,7 @@ import type { Logger } from '../logging/logger.ts';
 import { isOutOfMemory } from '../platform/index.ts';
 import { DataDirInUse } from '../storage/data-lock.ts';
 import { explainFileError } from '../util/file-errors.ts';
+import { dirArguments } from '../storage/restore.ts';
 
 /** Fields of a failed system call that Node may set. */
 interface Failure extends NodeJS.ErrnoException {
@@ -33,7 +34,9 @@ export function memoryWarning(logger: Logger): (treeBytes: number) => void {
 }
 
 export function explainStartError(error: unknown, loaded: Pick<LoadedConfig, 'config' | 'ensemble'>): string {
-  if (error instanceof RecoveryRefused || error instanceof DataDirInUse || error instanceof ConfigError)
+  if (error instanceof RecoveryRefused)
+    return error.message.replace(repairCommand, () => `${repairCommand} --data-dir ${dirArguments(loaded.config)}`);
+  if (error instanceof DataDirInUse || error instanceof ConfigError)
     return error.message;
   if (isOutOfMemory(error))
     return `out of memory: the server and its tree need more than the ${byteText(availableMemory().container)} that it may use; ${memoryAdvice}`;

@@ -4,6 +4,7 @@
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
+import { logEndBytes } from '@corral/core';
 import type { LogFile, Task } from '@corral/core';
 import { durableWriteFlag, newFileMode } from '../platform/index.ts';
 import { blockBytes, stageFor } from './direct-io.ts';
@@ -102,7 +103,8 @@ export class NodeLogFile implements LogFile {
     // Recovery treats a newest log without records as corrupt, so sync the first batch even with forceSync=no.
     const mustSync = !this.#writesThrough && (this.#options.forceSync || position === 0);
     return (done) => {
-      if (header !== undefined) this.#updateHeader(header, position);
+      // The header states a durable offset, and without forceSync there is none.
+      if (header !== undefined && this.#options.forceSync) this.#updateHeader(header, position);
       this.#write(position, parts, mustSync ? this.#afterSync(done) : done);
     };
   }
@@ -234,7 +236,7 @@ export class NodeLogFile implements LogFile {
     await this.#headerWrite;
     try {
       if (header !== undefined) await call((done) => fs.write(this.#fds.plain, header, 0, header.length, 0, done));
-      await call((done) => fs.ftruncate(this.#fds.plain, size, done));
+      for (const end of [size, size + logEndBytes]) await call((done) => fs.ftruncate(this.#fds.plain, end, done));
       if (this.#options.forceSync) await call((done) => fs.fsync(this.#fds.plain, done));
     } finally {
       this.#stage?.release();

@@ -94,7 +94,7 @@ export class NodeFiles implements Files {
     this.syncDir(path.dirname(to));
   }
 
-  /** A copy may keep the modification time, and a chown of the directory changes the ctime of both files. */
+  /** @deprecated File times do not show where a file came from, so recovery ignores them. */
   isNewer(file: string, other: string): boolean {
     const [a, b] = [fs.statSync(file), fs.statSync(other)];
     const written = ({ birthtimeMs, mtimeMs }: fs.Stats): number => Math.max(birthtimeMs, mtimeMs);

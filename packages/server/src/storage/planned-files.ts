@@ -4,8 +4,11 @@ import * as path from 'node:path';
 import type { Files } from '@corral/core';
 import type { NodeFiles } from './node-files.ts';
 
-/** A file's planned content: new bytes, or the first `end` bytes of a real file (a log may not fit in memory). */
-type Content = Uint8Array | { readonly path: string; readonly end: number };
+/**
+ * A file's planned content: new bytes, or the first `end` bytes of a real file (a log may not fit in memory),
+ * with `head` written over its start.
+ */
+type Content = Uint8Array | { readonly path: string; readonly end: number; readonly head?: Uint8Array };
 
 const whole = (file: string): Content => ({ path: file, end: Infinity });
 
@@ -46,7 +49,9 @@ export class PlannedFiles implements Files {
   read(file: string, offset: number, length: number): Uint8Array {
     const content = this.#at(file);
     if (content instanceof Uint8Array) return content.slice(offset, offset + length);
-    return this.#real.read(content.path, offset, Math.min(length, content.end - offset));
+    const bytes = this.#real.read(content.path, offset, Math.min(length, content.end - offset));
+    if (content.head !== undefined) bytes.set(content.head.subarray(offset, offset + bytes.length));
+    return bytes;
   }
 
   *readSnapshot(file: string): Iterable<Uint8Array> {
@@ -70,10 +75,6 @@ export class PlannedFiles implements Files {
     this.#steps.push(() => this.#real.rename(from, to));
   }
 
-  isNewer(file: string, other: string): boolean {
-    return ![file, other].some((one) => this.#changed.has(path.normalize(one))) && this.#real.isNewer(file, other);
-  }
-
   copy(from: string, to: string): void {
     this.#changed.set(path.normalize(to), this.#at(from));
     this.#steps.push(() => this.#real.copy(from, to));
@@ -94,6 +95,9 @@ export class PlannedFiles implements Files {
   }
 
   rewrite(file: string, offset: number, content: Uint8Array | number): void {
+    const before = this.#at(file);
+    if (offset === 0 && typeof content !== 'number' && !(before instanceof Uint8Array))
+      this.#changed.set(path.normalize(file), { ...before, head: content });
     this.#steps.push(() => this.#real.rewrite(file, offset, content));
   }
 

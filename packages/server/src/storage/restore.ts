@@ -11,6 +11,7 @@ import type { Config, LoadedConfig } from '../config/load.ts';
 import { memberConfigFile } from '../config/membership.ts';
 import type { Logger } from '../logging/logger.ts';
 import { NodeFiles } from './node-files.ts';
+import { shellQuote } from '../text.ts';
 
 export interface DataDirs {
   readonly snapDir: string;
@@ -24,6 +25,10 @@ export const dataDirs = (config: Pick<Config, 'dataDir' | 'dataLogDir'>): DataDi
   snapDir: path.join(config.dataDir, versionDir),
   logDir: path.join(config.dataLogDir, versionDir),
 });
+
+/** The data directories as the arguments of a suggested command. */
+export const dirArguments = ({ dataDir, dataLogDir }: Pick<Config, 'dataDir' | 'dataLogDir'>): string =>
+  shellQuote(dataDir) + (dataLogDir === dataDir ? '' : ` --data-log-dir ${shellQuote(dataLogDir)}`);
 
 /** Creates missing directories, or throws ENOENT if datadir.autocreate is false. */
 export function ensureDirs(config: Config): void {
@@ -51,6 +56,7 @@ export function recoveryOptions(config: Config, logger: Logger): RecoveryOptions
   let shown = 0;
   return {
     ...dataDirs(config),
+    forceSync: config.forceSync,
     trustEmptySnapshot: config.snapshotTrustEmpty,
     progress: ({ file, replayed }) => {
       if (replayed - shown < progressEvery) return;

@@ -1,4 +1,4 @@
-// Restores the votes when all members have tripped a guard at once, as after a restore of the same backup on each. A
+// Restores the votes when all members have tripped a guard at once, as when each has lost an epoch file. A
 // guard assumes that another voter has what this one lost. If all have the same history, waiting cannot recover more.
 //
 // A waiting server appends a summary of its history to its notifications, and its peers reply with theirs. Each server

@@ -127,10 +127,7 @@ export class Elector {
   #acceptSameHistory(): void {
     const { vote, history } = this.#local;
     const what = `all voters have the same history, up to ${formatZxid(history.last)}: this server votes again`;
-    if (vote.reason === 'rolledBack') {
-      this.#o.disk.acceptHistory();
-      this.#local.note('warn', `${what}. That history is older than recorded, and later transactions are lost`);
-    } else this.#local.note('warn', what);
+    this.#local.note('warn', what);
     vote.restore('sameHistory');
   }
 

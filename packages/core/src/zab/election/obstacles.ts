@@ -29,7 +29,6 @@ const causes: Readonly<Record<NoVoteReason, readonly [cause: string, repair: str
     'at startup, its file acceptedEpoch or currentEpoch was missing or stale, or recorded an unfinished synchronization',
     acceptLoss,
   ],
-  rolledBack: ['its history is older than it recorded, and not all voters have reported the same one', acceptLoss],
   unverified: [
     'at startup, a log or snapshot was missing, or its tree did not match the last digest in its log',
     acceptLoss,
