@@ -57,7 +57,7 @@ export class DiskWatch {
     this.#reports++;
     const { stall } = this;
     if (stall === undefined) this.#note('warn', `${this.#state}; the transaction log keeps growing`);
-    else this.#note('error', `${stall}; clients are refused until it resumes`);
+    else this.#note('error', stall);
   }
 
   #note(level: EnsembleNote['level'], message: string): void {

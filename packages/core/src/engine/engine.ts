@@ -186,10 +186,11 @@ export abstract class Engine {
     return (this.zab?.isServing ?? true) && this.stall === undefined;
   }
 
-  /** Why this server makes no progress. While it is defined, clients are refused in every role. */
+  /** Why clients are refused: the disk is stalled, and they have other voters to go to. */
   get stall(): string | undefined {
-    const role = this.zab?.role;
-    return this.diskStall ?? (role?.kind === 'leading' ? undefined : role?.lag.stall);
+    const { diskStall, zab } = this;
+    if (diskStall === undefined || zab === undefined) return undefined;
+    return zab.local.quorums.voters.some((sid) => sid !== zab.local.options.sid) ? diskStall : undefined;
   }
 
   get diskStall(): string | undefined {

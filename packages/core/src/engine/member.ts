@@ -22,7 +22,7 @@ import { reportSessionTxn } from '../pipeline/writes/apply.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import type { Ordering as PipelineOrdering } from '../pipeline/context/ordering.ts';
 import { StepDown } from './step-down.ts';
-import { checkTxn, configOf, timeOf } from './received-txn.ts';
+import { checkTxn, configOf } from './received-txn.ts';
 import { Reaper } from '../state/reaper.ts';
 import { RecordedDigests } from '../state/recorded-digests.ts';
 import { RestoredState } from '../state/restored-state.ts';
@@ -56,13 +56,13 @@ export interface Recovered {
 
 /** Time that a leader stays out of elections after proposing a wrong digest. */
 const wrongDigestBackoffMs = 2000;
+const lagText = 'this server is behind the leader, so its reads are stale: check its link, its disk and its clock';
 
 export class Member extends Engine implements Application {
   pipeline: Pipeline;
   readonly zab: ZabNode;
   readonly check = checkTxn;
   readonly configOf = configOf;
-  readonly timeOf = timeOf;
   readonly acceptsKeeperWrites = this.options.keeperExtensions === true;
   readonly #host: EnsembleHost;
   readonly #ensemble: EnsembleOptions;
@@ -70,6 +70,8 @@ export class Member extends Engine implements Application {
   #stepDown: StepDown | undefined;
   readonly #pendingHandover: PendingHandover;
   #wakeAt = Infinity;
+  /** Age of the last transaction that this learner has applied since the previous tick. */
+  #lagMs = 0;
 
   constructor(
     options: ReplicaOptions,
@@ -128,7 +130,7 @@ export class Member extends Engine implements Application {
     const { reason, next, restMs, handOver } = this.#stepDown.plan;
     this.#stepDown = undefined;
     const { owners } = this.pipeline;
-    const stays = restMs < Infinity && this.diskStall === undefined;
+    const stays = restMs < Infinity && this.stall === undefined;
     const successor = handOver?.successor(next, stays ? 'stays' : 'stops');
     if (successor === undefined || handOver?.finish(successor, owners) !== true) return this.zab.resign(reason, restMs);
     // A server that is stalled or shutting down keeps no client connections.
@@ -163,10 +165,16 @@ export class Member extends Engine implements Application {
     this.zab.disk.batches.tick();
     super.tick();
     this.zab.tick();
-    this.pipeline.suspend(this.stall !== undefined);
+    this.#warnOfLag();
     // A learner that is still synchronizing holds nobody up, and a large snapshot may take long to fsync.
-    const { diskStall, zab } = this;
-    if (diskStall !== undefined && (zab.isServing || zab.state === 'leading')) this.beginHandOver(diskStall, 'another');
+    const { stall, zab } = this;
+    if (stall !== undefined && (zab.isServing || zab.state === 'leading')) this.beginHandOver(stall, 'another');
+  }
+
+  #warnOfLag(): void {
+    const [lagMs, { syncLimitMs }] = [this.#lagMs, this.#ensemble];
+    this.#lagMs = 0;
+    if (lagMs > syncLimitMs) this.zab.local.repeated.write(this.now, lagText, 'warn', lagText, { lagMs, syncLimitMs });
   }
 
   protected override setClock(moment: Moment): void {
@@ -215,7 +223,8 @@ export class Member extends Engine implements Application {
     const { header, txn, digest } = readTxnPayload(entry.payload, 0, entry.payload.length, 'inPlace');
     this.pipeline.deliver(header, txn);
     if (this.pipeline.ordering.kind === 'learning') {
-      this.#host.probe?.applied?.('learner', Math.max(0, this.wall - header.time), header.zxid);
+      this.#lagMs = Math.max(0, this.wall - header.time);
+      this.#host.probe?.applied?.('learner', this.#lagMs, header.zxid);
       this.snapshots.committed(1, this.zab.disk.batches.bytesAppended, this.state);
     }
     return this.#digests.agree(header.zxid, digest, this.pipeline.ctx);

@@ -27,8 +27,6 @@ export function checkTxn(zxid: Zxid, payload: Uint8Array): EnsembleConfig | unde
   }
 }
 
-export const timeOf = ({ payload }: Entry): number => readTxnPayload(payload, 0, payload.length, 'inPlace').header.time;
-
 /** The configuration in a reconfiguration's transaction; undefined for any other. */
 export function configOf({ payload }: Entry): EnsembleConfig | undefined {
   if (peekType(payload, 0) !== reconfigType) return undefined;

@@ -242,7 +242,7 @@ export class ZabNode implements RoleOwner {
   /** Starts the next election or role, once the disk is idle and the backoff has passed. */
   #continueWhenIdle(): void {
     if (this.#state !== 'leaving' || !this.disk.isIdle || this.local.now < this.#backoff.until) return;
-    if (this.#app.diskStall !== undefined) return;
+    if (this.#app.stall !== undefined) return;
     this.#lookingSince = this.local.now;
     if (!this.local.quorums.isVoter(this.#designated ?? -1)) this.#designated = undefined;
     if (this.#designated === undefined) this.#look();

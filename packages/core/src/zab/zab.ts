@@ -70,9 +70,6 @@ export interface RestoredHistory {
   readonly entries: readonly Entry[];
 }
 
-/** No client has this session id. A learner revalidates it to measure its lag (learning/lag.ts). */
-export const probeSession = 0n as SessionId;
-
 /** Requests from a learner's state machine to the leader. */
 export interface LeaderAccess {
   /** True if the leader has announced that it accepts ClickHouse Keeper's writes. */
@@ -172,8 +169,8 @@ export interface Application {
   readonly sessionCount: number;
   /** The approximate size of a snapshot. */
   readonly treeBytes: number;
-  /** Defined while the disk is stalled. The server then joins no election. */
-  readonly diskStall: string | undefined;
+  /** Defined while the server stays out of the ensemble for a stalled disk. */
+  readonly stall: string | undefined;
   readonly hasAccessRules: boolean;
   readonly pipeline: Clients;
 
@@ -184,8 +181,6 @@ export interface Application {
   check(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined;
   /** The configuration in a reconfiguration's transaction; undefined for any other. */
   configOf(entry: Entry): EnsembleConfig | undefined;
-  /** The leader's wall-clock time when it proposed the transaction. */
-  timeOf(entry: Entry): number;
 
   /** The state in memory as a stream for a learner, or as a file. */
   snapshot(form: 'stream' | 'file'): SnapshotSource;

@@ -46,7 +46,7 @@ const words = {
   /** A Corral extension that lists client names. Adding them to `cons` would break its parsers. */
   name: local(clientNames),
   /** ZooKeeper's manual specifies no response in an error state. A lag is none: the quorum may need this server. */
-  ruok: always(everyone((facts) => (facts.serving().stall === 'disk' ? [] : ['imok']))),
+  ruok: always(everyone(() => ['imok'])),
   srst: local((facts) => {
     facts.resetServerStats();
     facts.metrics.reset();

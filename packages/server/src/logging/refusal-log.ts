@@ -7,7 +7,7 @@ import type { Logger } from './logger.ts';
 /** Log level and text for each reason to refuse a client. Reasons that occur in a healthy ensemble log as info. */
 const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn', reason: string]>> = {
   noLeader: ['info', 'this server is not part of a quorum'],
-  stalled: ['info', 'this server has a stalled disk, or is too far behind the leader'],
+  stalled: ['info', 'this server has a stalled disk'],
   restoring: ['info', 'this server is restoring a snapshot'],
   leaderServes: ['info', 'this server is the leader, and leaderServes=no'],
   readOnly: ['info', 'this server is in read-only mode, which the client does not accept'],
@@ -31,6 +31,7 @@ const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn',
     'warn',
     'the client sent an operation of ClickHouse Keeper, which needs keeper.extensions=true on this server and on the leader',
   ],
+  watches: ['warn', 'the watches of the reconnecting client exceed twice watchBytesMax or watchTotalBytesMax'],
   memory: ['warn', 'the unread replies or incomplete requests of the client use too much memory'],
 };
 

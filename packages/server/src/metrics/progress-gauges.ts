@@ -9,5 +9,5 @@ export const progressGauges = (engine: Engine): Record<Name, number> => ({
   log_pending_bytes: engine.pendingLogBytes,
   disk_stall_ms: Math.round(engine.disks.log.waitedMs),
   snapshot_stall_ms: Math.round(engine.disks.snapshot.waitedMs),
-  stalled: Number(engine.stall !== undefined),
+  stalled: Number(engine.diskStall !== undefined),
 });

@@ -164,8 +164,8 @@ export type Authorization = 'granted' | 'operator' | 'reader' | 'unknown' | 'den
 export interface Serving {
   readonly serving: boolean;
   readonly reason: string;
-  /** Set if the reason is a stalled disk, or a lag behind the leader. */
-  readonly stall?: 'disk' | 'lag';
+  /** Set if the reason is a stalled disk. */
+  readonly stall?: 'disk';
 }
 
 export interface ServerStatus extends MetricsSource {

@@ -4,10 +4,10 @@ import type { Engine } from '@corral/core';
 import type { Serving } from './server-status.ts';
 
 export function servingOf(engine: Engine, state: 'starting' | 'serving' | 'stopping'): Serving {
-  const { stall, diskStall } = engine;
+  const { stall } = engine;
   if (engine.isHalted) return { serving: false, reason: 'the server has halted' };
   if (state !== 'serving') return { serving: false, reason: `the server is ${state}` };
-  if (stall !== undefined) return { serving: false, reason: stall, stall: diskStall === undefined ? 'lag' : 'disk' };
+  if (stall !== undefined) return { serving: false, reason: stall, stall: 'disk' };
   const serving = engine.isServing || engine.zab?.isReadOnly === true;
   return { serving, reason: serving ? '' : 'the server is looking for a leader' };
 }

@@ -106,16 +106,19 @@ function watch(request: Request, start: number, end: number, kind: number): void
   request.ctx.watches.add(path, request.connection.id, kind);
 }
 
-/** Checks the memory limits for watches. If one is exceeded, replies with an error and returns false. */
-export function mayWatch(request: Request): boolean {
-  const { watches, options, stats } = request.ctx;
-  const { watchBytesMax = 0, watchTotalBytesMax = 0 } = options;
-  if (watchTotalBytesMax > 0 && watches.bytes >= watchTotalBytesMax) watches.sweep(swept.atLimit);
-  const isFull =
-    (watchBytesMax > 0 && watches.bytesOf(request.connection.id) >= watchBytesMax) ||
-    (watchTotalBytesMax > 0 && watches.bytes >= watchTotalBytesMax);
-  if (!isFull) return true;
+/** Checks `factor` times the memory limits for watches, and counts a refusal. */
+export function hasRoomForWatches({ ctx, connection }: Request, factor: number): boolean {
+  const { watches, options, stats } = ctx;
+  const totalMax = factor * (options.watchTotalBytesMax || Infinity);
+  if (watches.bytes >= totalMax) watches.sweep(swept.atLimit);
+  if (watches.bytes < totalMax && watches.bytesOf(connection.id) < factor * (options.watchBytesMax || Infinity)) return true;
   stats.watchesRefused++;
+  return false;
+}
+
+/** Replies with an error and returns false if there is no room for a new watch. */
+export function mayWatch(request: Request): boolean {
+  if (hasRoomForWatches(request, 1)) return true;
   fail(request, errorCodes.ThrottledOp);
   return false;
 }

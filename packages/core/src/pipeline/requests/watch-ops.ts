@@ -2,8 +2,8 @@
 
 import { addWatchModes, errorCodes, eventTypes, perms, watcherTypes, zxidNone } from '@corral/protocol';
 import { watchKinds } from '../../watches/watch-table.ts';
-import { endReply, beginReply, sendEvent } from '../context/reply.ts';
-import { fail, mayRead, mayWatch } from './reads.ts';
+import { endReply, beginReply, refuseClient, sendEvent } from '../context/reply.ts';
+import { fail, hasRoomForWatches, mayRead, mayWatch } from './reads.ts';
 import { costs } from '../connection/work-budget.ts';
 import type { Request } from './reads.ts';
 
@@ -104,6 +104,9 @@ function register(request: Request, path: string, kinds: number): void {
   request.ctx.watches.add(path, request.connection.id, kinds);
 }
 
+/** A member at its limits can still take over the watches of one that has failed. */
+const reconnectFactor = 2;
+
 function restoreWatches(request: Request, lists: number): void {
   const { body } = request;
   const since = body.longNumber();
@@ -111,7 +114,9 @@ function restoreWatches(request: Request, lists: number): void {
   for (const [i, list] of paths.entries()) {
     // A null list or path fails setWatches. Earlier lists stay registered, as in ZooKeeper.
     if (list === null || list.includes(null)) return fail(request, errorCodes.MarshallingError);
-    if (list.length > 0 && !mayWatch(request)) return;
+    // Clients ignore an error from setWatches, so only a disconnect tells them that they have no watches.
+    if (list.length > 0 && !hasRoomForWatches(request, reconnectFactor))
+      return refuseClient(request.ctx, request.connection, 'watches');
     request.ctx.work.spend(list.length * costs.watch);
     for (const path of list) {
       if (request.ctx.access.mayRead(request.identities, path!)) registrations[i](request, path!, since);

@@ -67,6 +67,11 @@ export class Broadcast implements Ordering {
     return quorums.isQuorum((sid) => sid === options.sid || isSyncedFollower(this.#learners, sid));
   }
 
+  /** The last proposal that a quorum has acknowledged. Its commit may still wait for the local log. */
+  get lastAcknowledged(): Zxid {
+    return this.#highest((has) => this.#local.quorums.isQuorum(has), false);
+  }
+
   get pendingSyncs(): number {
     return this.#confirmations.count;
   }
@@ -172,7 +177,7 @@ export class Broadcast implements Ordering {
   }
 
   /** The highest zxid that a quorum has acknowledged. */
-  #highest(isQuorum: (has: (sid: number) => boolean) => boolean): Zxid {
+  #highest(isQuorum: (has: (sid: number) => boolean) => boolean, needsOwnAck = this.#mustWaitForOwnLog): Zxid {
     let highest = this.#local.history.committed;
     const consider = (mark: Zxid): void => {
       // The start of the epoch is not a proposal.
@@ -180,7 +185,7 @@ export class Broadcast implements Ordering {
       if (isQuorum((sid) => this.#ackedBy(sid) >= mark)) highest = mark;
     };
     consider(this.#ownAcked);
-    if (this.#mustWaitForOwnLog) return highest;
+    if (needsOwnAck) return highest;
     for (const learner of this.#learners.values()) consider(learner.acked);
     return highest;
   }

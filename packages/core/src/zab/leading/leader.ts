@@ -16,6 +16,7 @@ import { logDisconnect } from './learner-log.ts';
 import { LearnerProgress } from './learner-progress.ts';
 import { LearnerRequests } from './learner-requests.ts';
 import { LearnerRateLimit } from './learner-rate-limit.ts';
+import { SlowLeader } from './slow-leader.ts';
 import { dropOversized, whyAckIsOverdue } from './slow-learners.ts';
 import { Synchronizer } from './synchronizer.ts';
 import type { MemberState } from '../member-state.ts';
@@ -34,6 +35,7 @@ export class Leader implements Role, Leading {
   readonly #synchronizer: Synchronizer;
   readonly #requests: LearnerRequests;
   readonly #rateLimit: LearnerRateLimit;
+  readonly #ownLog: SlowLeader;
   /** Synchronizing learners whose socket has drained. They are sent more in the next turn. */
   readonly #drained = new Set<LearnerProgress>();
   /** The initLimit deadline of the current phase; Infinity once established. */
@@ -49,6 +51,7 @@ export class Leader implements Role, Leading {
     this.#phaseDeadline = local.now + local.options.initLimitMs;
     this.#requests = new LearnerRequests(parts, this);
     this.#rateLimit = new LearnerRateLimit(() => node.requestTurn());
+    this.#ownLog = new SlowLeader(parts);
     const synchronizer = new Synchronizer(parts, this, () => this.#established());
     this.#synchronizer = synchronizer;
     this.#discovery = new LeaderDiscovery(parts, this, {
@@ -275,6 +278,7 @@ export class Leader implements Role, Leading {
     if (now >= this.#nextPing) {
       this.#nextPing = now + options.tickMs / 2;
       this.#broadcast!.ping();
+      this.#ownLog.check(this.#broadcast!.lastAcknowledged);
     }
     if (now < this.#nextCheck) return;
     this.#nextCheck = now + options.tickMs;

@@ -16,7 +16,6 @@ import {
 } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import { receiveLabels } from '../labels.ts';
-import { probeSession } from '../zab.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Broadcast } from './broadcast.ts';
 import { logLearner } from './learner-log.ts';
@@ -60,7 +59,7 @@ export class LearnerRequests {
       throw new ProtocolError('a learner sent REVALIDATE before the leader is established');
     const { local, app } = this.#parts;
     const { session, timeoutMs } = readRevalidateRequest(data);
-    if (session !== probeSession) local.stats.revalidations++;
+    local.stats.revalidations++;
     const valid = app.pipeline.proposals?.revalidateFor(learner.sid, session, timeoutMs) ?? false;
     broadcast.sendTo(learner, (out) => {
       const frame = beginPacket(out, packetTypes.revalidate, zxidNone);

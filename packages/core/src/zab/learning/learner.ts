@@ -17,7 +17,6 @@ import { receiveLabels } from '../labels.ts';
 import { Acceptance } from './acceptance.ts';
 import { Discovery } from './discovery.ts';
 import { Intake } from './intake.ts';
-import { Lag } from './lag.ts';
 import { LeaderDial } from './leader-dial.ts';
 import { LeaderChannel } from './leader-channel.ts';
 import { isOnlyProposed, leaveAfter, whyClosed, whyTimedOut } from './learner-safety.ts';
@@ -52,7 +51,6 @@ export class Learner implements Role {
   readonly #dial: LeaderDial;
   readonly #discovery: Discovery;
   readonly sync: Synchronization;
-  readonly lag: Lag;
   readonly #sessions: SessionPackets;
   phase: Phase = 'connecting';
   #deadline: number;
@@ -77,8 +75,7 @@ export class Learner implements Role {
     this.#discovery = new Discovery(parts, this.#link, this.#intake);
     this.#acceptance = new Acceptance(parts, this.#link);
     this.sync = new Synchronization(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
-    this.lag = new Lag(parts, this.#link, this.#acceptance);
-    this.#sessions = new SessionPackets(parts.app, this.#link, this.lag);
+    this.#sessions = new SessionPackets(parts, this.#link);
     this.#since = local.now;
     this.#deadline = local.now + local.options.initLimitMs;
   }
@@ -119,14 +116,15 @@ export class Learner implements Role {
 
   /** Invalid input from the leader ends the role, but never halts the server. */
   #take(bytes: Uint8Array, start: number, end: number): void {
-    const { now, options, history } = this.#local;
+    const { history } = this.#local;
     const { last } = history;
-    if (this.#intake.isStreaming) this.#deadline = now + options.initLimitMs;
+    // On a slow link, a snapshot or a single packet may take longer than the timeout.
+    if (this.#intake.isStreaming || this.isServing) this.#renewDeadline();
     try {
       this.#intake.take(bytes, start, end);
       if (!this.#link.isOpen) return;
       if (this.isServing) this.#local.traced('proposed', this.leader, last, history.last);
-      if (history.last !== last) this.lag.proposalReceived();
+      if (this.isServing) this.#sessions.reportIfDue();
       if (!this.#intake.isBusy) this.#apply();
       this.#intake.throttle(this.#acceptance.isLogBehind);
     } catch (error) {
@@ -209,7 +207,6 @@ export class Learner implements Role {
     const { epoch } = this.#discovery;
     this.sync.newLeader(packet, epoch, () => {
       this.phase = 'established';
-      this.lag.synchronized();
       this.#link.acknowledge(epochStart(epoch));
       // A promoted observer must reconnect as a follower now, because the leader may need it for a quorum.
       if (this.kind === 'observing') this.#succession.checkRole(this.#acceptance.durable);
@@ -234,7 +231,6 @@ export class Learner implements Role {
     if (!this.isServing) return;
     stats.synchronized(this.kind, now - this.#since);
     node.established(this.kind, epoch);
-    this.lag.begin();
     app.follow(this.#link, this.leader, epoch);
     this.#acceptance.acknowledge(this.kind);
     this.#succession.checkRole(this.#acceptance.durable);
@@ -319,7 +315,7 @@ export class Learner implements Role {
     if (now >= this.#timeoutAt && !this.#intake.isBusy)
       return this.#parts.node.leave(whyTimedOut(this.#local, this.leader, this.phase));
     this.#dial.tick();
-    if (this.isServing && !this.isEnding) this.lag.tick(this.#intake.isBusy);
+    if (this.isServing && this.#intake.isBusy) this.#sessions.reportIfDue();
     this.#leaveIfWrong(this.#state.overdue());
   }
 

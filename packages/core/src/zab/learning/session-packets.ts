@@ -1,31 +1,39 @@
 // Handles the leader's packets about sessions on a learner: PING, REVALIDATE and MOVED.
 
-import { readRevalidateReply } from '@corral/protocol';
+import { readRevalidateReply, zxidNone } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
-import { probeSession } from '../zab.ts';
+import type { MemberState } from '../member-state.ts';
+import type { RoleParts } from '../role-parts.ts';
 import type { Application } from '../zab.ts';
-import type { Lag } from './lag.ts';
 import type { LeaderChannel } from './leader-channel.ts';
 
 export class SessionPackets {
   readonly #app: Application;
+  readonly #local: MemberState;
   readonly #link: LeaderChannel;
-  readonly #lag: Lag;
+  #reportedAt: number;
 
-  constructor(app: Application, link: LeaderChannel, lag: Lag) {
+  constructor({ app, local }: RoleParts, link: LeaderChannel) {
     this.#app = app;
+    this.#local = local;
     this.#link = link;
-    this.#lag = lag;
+    this.#reportedAt = local.now;
   }
 
   ping(zxid: Zxid, isServing: boolean): void {
+    this.#reportedAt = this.#local.now;
     this.#link.pong(zxid, isServing ? this.#app.pipeline.learner.takeTouched() : []);
+  }
+
+  /** The leader pings twice per tick. While its pings wait behind proposals, the active sessions are reported unasked. */
+  reportIfDue(): void {
+    const { now, options } = this.#local;
+    if (now - this.#reportedAt >= 0.75 * options.tickMs) this.ping(zxidNone, true);
   }
 
   revalidated({ data }: QuorumPacket): void {
     const { session, valid } = readRevalidateReply(data);
-    if (session === probeSession) this.#lag.answered();
-    else this.#app.pipeline.learner.revalidated(session, valid);
+    this.#app.pipeline.learner.revalidated(session, valid);
   }
 
   moved({ data }: QuorumPacket): void {
