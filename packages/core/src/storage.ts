@@ -13,6 +13,7 @@ export { readSnapshotInto, recover } from './log/recovery.ts';
 export { RecoveryRefused } from './log/recovery-refused.ts';
 export { cutKept, extendKept, keptDirs } from './log/kept-history.ts';
 export { isNewestLog, listedPaths, newestLogFile, newestLogFiles } from './log/newest-log.ts';
-export { asideBytes, isStandalone, planDisk, reaching } from './log/disk-plan.ts';
+export { asideBytes, planDisk, reaching } from './log/disk-plan.ts';
 export { RestoredState } from './state/restored-state.ts';
 export { AccessError, accessPath, accessSeal, parseAccess } from './access/document.ts';
+export { isDiskFull } from './log/files.ts';

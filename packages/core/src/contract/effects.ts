@@ -4,12 +4,12 @@
 import type { DeferredSaslStep, DeferredToken, EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
-import type { Aside } from '../log/set-aside.ts';
+import type { Aside } from '../log/keep-aside.ts';
 import type { Tuning } from './options.ts';
 import type { Probe } from './probe.ts';
 
 export type { RecoveryTarget } from '../log/recovery.ts';
-export type { Aside } from '../log/set-aside.ts';
+export type { Aside } from '../log/keep-aside.ts';
 
 /** A transaction as Zab sees it: a zxid and an opaque payload. */
 export interface Entry {
@@ -57,6 +57,8 @@ export interface CachedAnswers {
 /** A snapshot in chunks. Call `next` until it returns null. */
 export interface SnapshotSource {
   readonly zxid: Zxid;
+  /** The approximate size, if it is known. */
+  readonly bytes?: number;
   /** A borrowed chunk is valid only until the next call, which reuses its memory. */
   next(how?: 'borrow'): Uint8Array | null;
   /** Releases a snapshot that will not be read to its end. */

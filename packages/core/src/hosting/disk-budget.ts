@@ -2,7 +2,7 @@
 // and slows the log down while that work lags behind. It follows the files, so a restart resets nothing.
 
 import { planDisk } from '../log/disk-plan.ts';
-import type { MeasuredAside, DiskPlan, DiskPolicy, DiskUsage } from '../log/disk-plan.ts';
+import type { DiskPlan, DiskPolicy, DiskUsage } from '../log/disk-plan.ts';
 import type { Disk, DiskMeter } from './disk.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
@@ -11,7 +11,6 @@ import type { Time } from './storage.ts';
 export type BudgetEvent =
   /** `plan` is undefined while purging is disabled. */
   | { readonly kind: 'checked'; readonly plan: DiskPlan | undefined; readonly removed: readonly string[] }
-  | ({ readonly kind: 'asideDeleted' } & MeasuredAside)
   | { readonly kind: 'failed'; readonly error: Error };
 
 export interface BudgetParts {
@@ -25,18 +24,12 @@ export interface BudgetParts {
   /** Undefined while purging is disabled. */
   readonly policy: (usage: DiskUsage) => DiskPolicy | undefined;
   readonly treeBytes: () => number;
-  /** Until a member serves, the ensemble may need its set-aside data to recover. */
-  readonly isServing: () => boolean;
   readonly requestSnapshot: () => void;
-  readonly removeAside: (name: string) => Task;
   readonly report: (event: BudgetEvent) => void;
 }
 
-/**
- * Longest delay of one append. Usually the member keeps making progress, however long a snapshot takes. But a stall is
- * better than a full volume, which halts it.
- */
-const delayMsMax = { usual: 500, nearlyFull: 30_000 };
+/** Longest delay of one write, so that the member keeps making progress however long a snapshot takes. */
+const delayMsMax = 500;
 /** A purge deletes whole files, so one log must not hold too much of the history. */
 const logFileBytesMax = 2 ** 30;
 const jitterShare = 0.2;
@@ -49,8 +42,17 @@ export class DiskBudget implements DiskMeter {
   /** Bytes appended since no check or snapshot was last in progress, and the number above which appends are delayed. */
   #lead = 0;
   #leadMax = Infinity;
-  /** Bytes that can still be appended without filling the volume. */
-  #spare = Infinity;
+  /** Free bytes at the last survey: for a snapshot, for the log, and for the log beside the next snapshot. */
+  #free = { snapshot: Infinity, log: Infinity, spare: Infinity };
+  /**
+   * Bytes that the server may write before it makes room. A check renews it only if no volume is short, or after making
+   * room. So another program alone never causes a purge.
+   */
+  #allowance = Infinity;
+  /** The server's own writes have used up the allowance during the present shortage. */
+  #hasNeededRoom = false;
+  /** The sizes of an append and of a leader's snapshot that did not fit, until the next check. */
+  #waiting = { logBytes: 0, incomingBytes: 0 };
   #snapshotsBegun = 0;
   #snapshotsEnded = 0;
   #isSnapshotRequested = false;
@@ -92,23 +94,42 @@ export class DiskBudget implements DiskMeter {
     this.#advance();
   }
 
+  /** Log bytes that fit, beside a snapshot in progress. */
+  get #logRoom(): number {
+    return (this.#snapshotsBegun === this.#snapshotsEnded ? this.#free.log : this.#free.spare) - this.#grown;
+  }
+
   beforeAppend(bytes: number): Task | undefined {
+    if (bytes > this.#logRoom) return this.#waitForRoom(bytes, 0);
     if (this.isIdle) return undefined;
     this.#lead += bytes;
-    if (bytes > this.#spare) return this.#delay(delayMsMax.nearlyFull);
-    if (this.#lead <= this.#leadMax) return undefined;
-    // Well below syncLimit, or the delay itself would count as a stalled disk.
-    return this.#delay(Math.min(delayMsMax.usual, this.#parts.syncLimitMs / 4));
+    return this.#lead > this.#leadMax ? this.#delay : undefined;
+  }
+
+  beforeInstall(bytes: number): Task | undefined {
+    return bytes > (this.#free.snapshot - this.#grown) / 2 ? this.#waitForRoom(0, bytes) : undefined;
+  }
+
+  #waitForRoom(logBytes: number, incomingBytes: number): Task {
+    this.#waiting = { logBytes, incomingBytes };
+    this.#allowance = -1;
+    this.check();
+    return this.#delay;
   }
 
   appended(bytes: number): void {
     this.#grown += bytes;
-    this.#spare -= bytes;
-    if (this.#grown >= this.#grownMax) this.#advance();
+    this.#spend(bytes);
   }
 
   snapshotBegan(): void {
     this.#snapshotsBegun++;
+    this.#spend(this.#parts.treeBytes());
+  }
+
+  #spend(bytes: number): void {
+    this.#allowance -= bytes;
+    if (this.#allowance < 0 || this.#grown >= this.#grownMax) this.check();
   }
 
   snapshotEnded(bytes: number): void {
@@ -120,17 +141,16 @@ export class DiskBudget implements DiskMeter {
     this.#advance();
   }
 
-  #delay(ms: number): Task {
-    return (done) => {
-      const { time } = this.#parts;
-      const cancel = time.at(time.moment().now + ms, () => this.#resume?.());
-      this.#resume = () => {
-        this.#resume = undefined;
-        cancel();
-        done(undefined);
-      };
+  /** Ends when the budget is idle, and well within syncLimit, so that it never counts as a stalled disk. */
+  readonly #delay: Task = (done) => {
+    const { time, syncLimitMs } = this.#parts;
+    const cancel = time.at(time.moment().now + Math.min(delayMsMax, syncLimitMs / 4), () => this.#resume?.());
+    this.#resume = () => {
+      this.#resume = undefined;
+      cancel();
+      done(undefined);
     };
-  }
+  };
 
   #advance(): void {
     if (this.#isChecking) return;
@@ -151,24 +171,35 @@ export class DiskBudget implements DiskMeter {
     const parts = this.#parts;
     const [isPurgeDue, snapshotsEnded] = [this.#isPurgeDue, this.#snapshotsEnded];
     this.#isCheckDue = this.#isPurgeDue = false;
+    const [makesRoom, { logBytes, incomingBytes }] = [this.#allowance < 0, this.#waiting];
+    if (makesRoom) this.#allowance = Infinity;
+    this.#waiting = { logBytes: 0, incomingBytes: 0 };
     this.#grown = 0;
     const usage = yield* wait(parts.survey);
     if (this.#isStopped) return;
     const policy = parts.policy(usage);
-    const plan = policy && planDisk(usage, policy, parts.treeBytes(), parts.time.moment().wall);
-    this.#grownMax = plan?.stepBytes ?? Infinity;
-    this.#leadMax = plan?.leadBytes ?? Infinity;
-    this.#spare = (plan?.spareBytes ?? Infinity) - this.#grown;
+    const { wall } = parts.time.moment();
+    const plan = policy && planDisk(usage, { ...policy, makesRoom, incomingBytes }, parts.treeBytes(), wall);
+    this.#adopt(plan, usage);
     if (plan === undefined) return parts.report({ kind: 'checked', plan, removed: [] });
+    this.#hasNeededRoom = plan.isShort && (makesRoom || this.#hasNeededRoom);
     // The survey may have missed a snapshot that was in progress.
-    if (snapshotsEnded === this.#snapshotsBegun) this.#pace(plan, usage);
+    if (snapshotsEnded === this.#snapshotsBegun && (!plan.isShort || this.#hasNeededRoom)) this.#pace(plan, usage);
     const removed = plan.hasExpired && (isPurgeDue || plan.mustPurge) ? yield* this.#purge(plan) : [];
     parts.report({ kind: 'checked', plan, removed });
     if (removed.length > 0) this.#isCheckDue = true;
-    if (plan.aside === undefined || this.#isStopped || !parts.isServing()) return;
-    yield parts.removeAside(plan.aside.name);
-    parts.report({ kind: 'asideDeleted', ...plan.aside });
-    this.#isCheckDue = true;
+    else if (logBytes > Math.max(0, plan.spareBytes) && usage.logVolume === undefined && usage.temporaryBytes > 0)
+      parts.disk.abandonSnapshots('the transaction log needs its disk space');
+  }
+
+  #adopt(plan: DiskPlan | undefined, { snapVolume, logVolume = snapVolume }: DiskUsage): void {
+    this.#free = plan
+      ? { snapshot: snapVolume.freeBytes, log: logVolume.freeBytes, spare: plan.spareBytes }
+      : { snapshot: Infinity, log: Infinity, spare: Infinity };
+    this.#grownMax = plan?.stepBytes ?? Infinity;
+    this.#leadMax = plan?.leadBytes ?? Infinity;
+    const allowance = Math.min(this.#grownMax - this.#grown, this.#logRoom / 2);
+    this.#allowance = Math.min(Math.max(0, allowance), plan?.isShort === true || this.#allowance < 0 ? this.#allowance : Infinity);
   }
 
   #pace({ intervalBytes, tailBytes, hasRoomForSnapshot }: DiskPlan, { logs, snapshots }: DiskUsage): void {
@@ -185,7 +216,7 @@ export class DiskBudget implements DiskMeter {
     }
   }
 
-  #purge({ keep, keepFrom }: DiskPlan): Steps<readonly string[]> {
-    return wait((done) => this.#parts.disk.purge(keep, done, keepFrom));
+  #purge(plan: DiskPlan): Steps<readonly string[]> {
+    return wait((done) => this.#parts.disk.purge(plan.keep, done, plan));
   }
 }

@@ -9,12 +9,13 @@ import { invariant } from '../base/invariant.ts';
 import { copyMarks, copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
-import { keepHistory } from '../log/kept-history.ts';
+import { cutKept, keepHistory } from '../log/kept-history.ts';
 import { newestLogFile, recordHistory } from '../log/newest-log.ts';
+import type { Retained } from '../log/purge.ts';
 import { recover } from '../log/recovery.ts';
 import { retireHistory } from '../log/retire-history.ts';
-import { keepAside } from '../log/set-aside.ts';
-import type { Aside } from '../log/set-aside.ts';
+import { keepAside } from '../log/keep-aside.ts';
+import type { Aside } from '../log/keep-aside.ts';
 import { truncateHistory } from '../log/truncate.ts';
 import { Lane } from './lane.ts';
 import type { Done } from './lane.ts';
@@ -36,6 +37,8 @@ export type { Done };
 export interface DiskMeter {
   /** A task that the next append must wait for, if any. */
   beforeAppend(bytes: number): Task | undefined;
+  /** The same for a leader's snapshot. */
+  beforeInstall(bytes: number): Task | undefined;
   appended(bytes: number): void;
   snapshotBegan(): void;
   /** `bytes` is 0 if the snapshot failed. */
@@ -47,6 +50,8 @@ export class Disk {
   readonly storage: Storage;
   readonly dirs: HistoryDirs;
   meter: DiskMeter | undefined;
+  /** False if nothing would ever purge the history from before a SNAP. */
+  keepsHistory = true;
   readonly #compression: Compression;
   readonly #log: LogWriter;
   readonly #lane = new Lane();
@@ -61,7 +66,8 @@ export class Disk {
   #hasSnapshot = false;
   /** Configuration writes that are not yet durable. */
   #configWrites = 0;
-  #failure: Error | undefined;
+  /** The first error. */
+  failure: Error | undefined;
 
   /** `compression` applies to the periodic snapshots. */
   constructor(storage: Storage, dirs: HistoryDirs, compression: Compression = 'none') {
@@ -97,15 +103,18 @@ export class Disk {
     this.#lane.add(op, this.#unlessFailed(steps), done);
   }
 
+  *#whileIntact<T>(steps: Steps<T>): Steps<T> {
+    if (this.failure === undefined) return yield* steps;
+    yield this.storage.pause;
+    throw this.failure;
+  }
+
+  /** An error in `steps` fails the disk. */
   *#unlessFailed<T>(steps: Steps<T>): Steps<T> {
-    if (this.#failure !== undefined) {
-      yield this.storage.pause;
-      throw this.#failure;
-    }
     try {
-      return yield* steps;
+      return yield* this.#whileIntact(steps);
     } catch (error) {
-      this.#failure = error as Error;
+      this.failure = error as Error;
       throw error;
     }
   }
@@ -216,8 +225,14 @@ export class Disk {
 
   /** Replaces the history by a snapshot. See `EnsembleHost.installSnapshot`. */
   install(op: DiskOp, source: SnapshotSource, aside: Aside | undefined, done: Done<StoredFile>, shared = -1): void {
+    this.#lane.add(undefined, this.#awaitRoom(source.bytes ?? 0), () => undefined);
     // Even an older pending snapshot may hold uncommitted transactions, and would pass for history.
     this.#rewrite(op, -Infinity, this.#install(source, aside, shared), done);
+  }
+
+  *#awaitRoom(bytes: number): Steps {
+    const delay = this.meter?.beforeInstall(bytes);
+    if (delay !== undefined) yield delay;
   }
 
   /** The snapshot is durable before any file that it replaces is removed. */
@@ -225,7 +240,8 @@ export class Disk {
     yield* this.#log.close();
     yield* this.#blocking(() => {
       if (aside !== undefined) keepAside(this.storage.files, this.dirs, aside);
-      keepHistory(this.storage.files, this.dirs, source.zxid, shared);
+      if (this.keepsHistory) keepHistory(this.storage.files, this.dirs, source.zxid, shared);
+      else cutKept(this.storage.files, this.dirs, Math.min(source.zxid, shared));
     });
     const stored = yield* writeSnapshot(this.storage, this.dirs.snapDir, source);
     this.#hasSnapshot = true;
@@ -256,11 +272,15 @@ export class Disk {
     throw new SnapshotCancelled(snapshot.zxid);
   }
 
+  abandonSnapshots(reason: string): void {
+    this.#fence.abandonAll(reason);
+  }
+
   /** Deletes the files that the newest `keep` valid snapshots do not need. Verifying them blocks no other operation. */
-  purge(keep: number, done: Done<readonly string[]>, keepFrom?: number): void {
+  purge(keep: number, done: Done<readonly string[]>, retained?: Retained): void {
     invariant(keep >= 1, 'a purge keeps at least one snapshot', { keep });
     run(
-      purge(this.storage, this.dirs, keep, (removal) => this.inTurn(removal), keepFrom),
+      purge(this.storage, this.dirs, keep, (removal) => this.inTurn(this.#whileIntact(removal)), retained),
       done,
     );
   }
@@ -319,6 +339,12 @@ export class Disk {
   /** Calls back when all snapshots requested so far have finished. */
   settle(done: Done): void {
     this.#background.add(undefined, wait(this.storage.pause), done);
+  }
+
+  /** After a failure: ends all work and releases the log unchanged, so that this process can recover from the files. */
+  release(done: Done): void {
+    this.abandonSnapshots('the server has halted');
+    this.settle(() => this.#lane.add(undefined, this.inTurn(this.#log.release()), done));
   }
 
   /** Closes the log after all pending operations. Fails if any operation has failed. */

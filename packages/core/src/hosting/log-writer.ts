@@ -83,6 +83,11 @@ export class LogWriter {
     return this.#path;
   }
 
+  *release(): Steps {
+    yield this.#file?.release ?? this.#storage.pause;
+    this.#file = undefined;
+  }
+
   /** Closes the file; the next append starts a new one. */
   *close(): Steps {
     const file = this.#file;

@@ -6,7 +6,7 @@ import type { NamedFile } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
 import { keptDirs } from '../log/kept-history.ts';
 import { decideKeptPurge, decidePurge } from '../log/purge.ts';
-import type { PurgeDecision } from '../log/purge.ts';
+import type { PurgeDecision, Retained } from '../log/purge.ts';
 import { wait } from './steps.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
@@ -15,8 +15,8 @@ import type { Storage } from './storage.ts';
 export function* goodSnapshots(storage: Storage, { snapDir }: HistoryDirs, keep: number): Steps<ReadonlySet<string>> {
   const good = new Set<string>();
   const snapshots = snapshotsIn(yield* wait(storage.names(snapDir)));
-  // With at most `keep` snapshots, none will be deleted, so skip verifying them.
-  if (snapshots.length <= keep) return good;
+  // With fewer than `keep` snapshots, nothing will be deleted, so skip verifying them.
+  if (snapshots.length < keep) return good;
   for (const { name } of snapshots.reverse()) {
     if (good.size >= keep) break;
     if (yield* wait(storage.verifySnapshot(`${snapDir}/${name}`))) good.add(name);
@@ -30,11 +30,11 @@ export function* obsoleteFiles(
   dirs: HistoryDirs,
   keep: number,
   good: ReadonlySet<string>,
-  keepFrom?: number,
+  { keepFrom, logsFrom }: Retained = {},
 ): Steps<string[]> {
   const { snapshots, logs } = yield* filesIn(storage, dirs);
   const kept = yield* filesIn(storage, keptDirs(dirs));
-  const input = { snapshots: snapshots.map((file) => ({ ...file, valid: good.has(file.name) })), logs, keep, keepFrom };
+  const input = { snapshots: snapshots.map((file) => ({ ...file, valid: good.has(file.name) })), logs, keep, keepFrom, logsFrom };
   return [...pathsOf(keptDirs(dirs), decideKeptPurge(input, kept)), ...pathsOf(dirs, decidePurge(input))];
 }
 
@@ -60,14 +60,14 @@ export function* purge(
   dirs: HistoryDirs,
   keep: number,
   inTurn: (removal: Removal) => Removal = (removal) => removal,
-  keepFrom?: number,
+  retained?: Retained,
 ): Steps<readonly string[]> {
   const good = yield* goodSnapshots(storage, dirs, keep);
   // A snapshot that was just renamed may not be durable yet.
   if (good.size > 0) yield storage.syncDir(dirs.snapDir);
   const removed: string[] = [];
   for (;;) {
-    const path = yield* inTurn(removeFirst(storage, obsoleteFiles(storage, dirs, keep, good, keepFrom)));
+    const path = yield* inTurn(removeFirst(storage, obsoleteFiles(storage, dirs, keep, good, retained)));
     if (path === undefined) break;
     removed.push(path);
   }

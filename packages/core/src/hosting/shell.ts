@@ -14,7 +14,7 @@ import type {
   RecoveryTarget,
   SnapshotSource,
 } from '../contract/effects.ts';
-import type { Aside } from '../log/set-aside.ts';
+import type { Aside } from '../log/keep-aside.ts';
 import { invariant } from '../base/invariant.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import type { Probe } from '../contract/probe.ts';

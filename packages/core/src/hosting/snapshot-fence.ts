@@ -18,6 +18,8 @@ export class PendingSnapshot implements SnapshotSource {
   readonly #source: SnapshotSource;
   readonly zxid: Zxid;
   isCancelled = false;
+  /** Why the snapshot must fail, if not for a TRUNC or SNAP. */
+  abandonedFor: string | undefined;
 
   constructor(source: SnapshotSource) {
     this.#source = source;
@@ -25,6 +27,7 @@ export class PendingSnapshot implements SnapshotSource {
   }
 
   next(how?: 'borrow'): Uint8Array | null {
+    if (this.abandonedFor !== undefined) throw new Error(`snapshot ${formatZxid(this.zxid)} abandoned: ${this.abandonedFor}`);
     if (!this.isCancelled) return this.#source.next(how);
     throw new SnapshotCancelled(this.zxid);
   }
@@ -44,6 +47,10 @@ export class SnapshotFence {
     snapshot.isCancelled = this.#rewrites > 0;
     this.#pending.add(snapshot);
     return snapshot;
+  }
+
+  abandonAll(reason: string): void {
+    for (const snapshot of this.#pending) snapshot.abandonedFor = reason;
   }
 
   release(snapshot: PendingSnapshot): void {

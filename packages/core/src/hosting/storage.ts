@@ -42,6 +42,8 @@ export interface LogFile {
   read(size: number): Iterable<Uint8Array>;
   /** Replaces the first bytes by `header`, ends the file at `size` with `logEndBytes` zeros, syncs it and closes it. */
   finish(size: number, header?: Uint8Array): Task;
+  /** Closes the file without changing it. */
+  readonly release?: Task;
 }
 
 /** A temporary file. Recovery ignores it until it is renamed. */

@@ -1,5 +1,6 @@
-// The disk budget as a pure function: from the files and the free space, decides when the next snapshot is due, how much
-// history a purge retains, and which set-aside data must go. hosting/disk-budget.ts carries it out.
+// The disk budget as a pure function: from the files and the free space, decides when the next snapshot is due and how
+// much history a purge retains. History goes only for its age, for its size limit, or to make room for the server's own
+// writes. Set-aside data is the operator's, and counts like another program's. hosting/disk-budget.ts carries this out.
 
 export interface MeasuredFile {
   readonly zxid: number;
@@ -44,23 +45,28 @@ export interface DiskPolicy {
   readonly paceBytes: number;
   /** The least log that is worth a snapshot. */
   readonly logBytesMin: number;
+  /** The zxids from which backups will continue, and the size up to which their logs are retained. */
+  readonly backups?: { readonly zxids: readonly number[]; readonly bytesMax: number };
+  /** The server's own writes need space, so a volume that is short shortens the history. */
+  readonly makesRoom?: boolean;
+  /** The size of a snapshot that a leader has sent, and that is not written yet. */
+  readonly incomingBytes?: number;
 }
 
 export interface DiskPlan {
-  /** The size of all files, and its limit. */
+  /** The size of the history, and its limit. */
   readonly bytes: number;
   readonly bytesMax: number;
-  /** A purge retains `keep` snapshots, and those from the zxid `keepFrom` on. */
+  /** A purge retains `keep` snapshots, those from the zxid `keepFrom` on, and the logs from `logsFrom` on. */
   readonly keep: number;
   readonly keepFrom: number;
+  readonly logsFrom: number;
   /** A purge would delete something, so it is worth verifying the snapshots. */
   readonly hasExpired: boolean;
   /** A volume lacks the reserve for the next snapshot and the writes until then. */
   readonly isShort: boolean;
   /** The purge cannot wait for its interval. */
   readonly mustPurge: boolean;
-  /** The set-aside data to delete next. Undefined while a purge can still free space. */
-  readonly aside: MeasuredAside | undefined;
   /** Log bytes between two snapshots, and since the newest one. */
   readonly intervalBytes: number;
   readonly tailBytes: number;
@@ -89,11 +95,6 @@ interface Space {
 
 /** The share of its room that the history leaves free, besides the next snapshot. */
 const reserveShare = 0.2;
-/** The share of the size limit that the history yields to set-aside data. */
-const asideShare = 0.5;
-
-/** Its zxid has epoch 0, so a standalone server wrote it, and it was certainly committed. */
-export const isStandalone = ({ name }: MeasuredAside): boolean => /^discarded-[\da-f]{1,8}(-\d+)?$/.test(name);
 
 const total = ({ snapBytes, logBytes }: Sizes): number => snapBytes + logBytes;
 const sumOf = (files: readonly MeasuredFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -106,10 +107,11 @@ export function reaching<T extends { readonly zxid: number }>(files: readonly T[
   return files.slice(Math.max(0, last));
 }
 
-/** The size of the files that cover `zxid` and everything after it. */
-function sizesFrom({ snapshots, logs, labels }: DiskUsage, zxid: number): Sizes {
-  const from = (files: readonly MeasuredFile[]): number => sumOf(reaching(files, zxid + 1));
-  return { snapBytes: from(snapshots) + from(labels), logBytes: from(logs) };
+/** The size of the files that cover `zxid` and everything after it, and of the logs from `logsFrom` on. */
+function sizesFrom({ snapshots, logs, labels }: DiskUsage, zxid: number, logsFrom = Infinity): Sizes {
+  const from = (files: readonly MeasuredFile[], first = Math.min(zxid, logsFrom)): number =>
+    sumOf(reaching(files, first + 1));
+  return { snapBytes: from(snapshots, zxid) + from(labels), logBytes: from(logs) };
 }
 
 /** `treeBytes` is the size of an uncompressed snapshot of the present tree, and `wall` the time. */
@@ -121,7 +123,6 @@ class Planner {
   readonly #usage: DiskUsage;
   readonly #policy: DiskPolicy;
   readonly #history: Sizes;
-  readonly #asideBytes: number;
   readonly #tailBytes: number;
   /** The larger of the newest snapshot and the next one. */
   readonly #snapshotBytes: number;
@@ -134,10 +135,9 @@ class Planner {
     this.#usage = usage;
     this.#policy = policy;
     this.#history = sizesFrom(usage, -1);
-    this.#asideBytes = asideBytes(usage.asides);
     this.#tailBytes = sumOf(usage.logs.filter(({ zxid }) => zxid > newest.zxid));
     // The second estimate is the better one for compressed snapshots.
-    const next = Math.min(treeBytes, newest.bytes + this.#tailBytes);
+    const next = policy.incomingBytes || Math.min(treeBytes, newest.bytes + this.#tailBytes);
     this.#snapshotBytes = Math.max(newest.bytes, next);
     const space = (share: Space['share'], free: number, snapshot: number): Space => {
       return { share, free, snapshot, room: free + share(this.#history) };
@@ -151,40 +151,36 @@ class Planner {
 
   plan(wall: number): DiskPlan {
     const { snapshots, logs, temporaryBytes, logVolume } = this.#usage;
-    const { retainMs, logBytesMin, keepMin } = this.#policy;
-    const stored = total(this.#history) + this.#asideBytes;
-    // The files never take more than they leave free.
-    const bytesMax = Math.floor(
-      Math.min(this.#policy.bytesMax, ...this.#spaces.map(({ free }) => (stored + free) / 2)),
-    );
+    const { retainMs, logBytesMin, keepMin, bytesMax, makesRoom = false } = this.#policy;
     const oldestOf = (count: number): number => snapshots.at(-count)?.zxid ?? -1;
-    let { keep } = this.#policy;
-    while (keep > keepMin && this.#isShortWith(sizesFrom(this.#usage, oldestOf(keep)))) keep--;
-    const intervalBytes = this.#interval(keep);
-    const stepBytes = Math.min(intervalBytes / 2, Math.max(bytesMax / 16, this.#snapshotBytes / 4, logBytesMin));
-    const historyMax = bytesMax - Math.min(this.#asideBytes, bytesMax * asideShare) - this.#snapshotBytes - stepBytes;
-    const keepFrom = retainMs === 0 ? Infinity : this.#oldestRetained(wall - retainMs, historyMax);
+    let fitting = this.#policy.keep;
+    while (fitting > keepMin && this.#isShortWith(sizesFrom(this.#usage, oldestOf(fitting)))) fitting--;
+    const keep = makesRoom ? fitting : this.#policy.keep;
+    const intervalBytes = this.#interval(fitting);
+    const stepMax = Math.max(bytesMax / 16, this.#snapshotBytes / 4, logBytesMin);
+    const historyMax = bytesMax - this.#snapshotBytes - stepMax;
+    const logsFrom = this.#oldestUnfetched(oldestOf(keep), historyMax);
+    const keepFrom = retainMs === 0 ? Infinity : this.#oldestRetained(wall - retainMs, logsFrom, historyMax);
     const first = Math.min(keepFrom, oldestOf(keep));
-    const hasExpired =
-      snapshots.length > keep && (snapshots[0].zxid < first || (logs.at(1)?.zxid ?? Infinity) <= first);
+    const hasOldLog = (logs.at(1)?.zxid ?? Infinity) <= Math.min(first, logsFrom);
     const isShort = this.#isShortWith(this.#history);
     const logSpace = this.#spaces.at(-1)!;
     return {
-      bytes: stored + temporaryBytes,
-      bytesMax,
+      bytes: total(this.#history) + temporaryBytes,
+      bytesMax: Math.floor(bytesMax),
       keep,
       keepFrom,
-      hasExpired,
+      logsFrom,
+      hasExpired: snapshots.length >= keep && (snapshots[0].zxid < first || hasOldLog),
       isShort,
-      mustPurge: isShort || stored > bytesMax || total(this.#history) > historyMax,
-      aside: hasExpired ? undefined : this.#asideToDelete(stored, bytesMax),
+      mustPurge: (isShort && makesRoom) || total(this.#history) > historyMax,
       intervalBytes,
       tailBytes: this.#tailBytes,
       hasRoomForSnapshot: this.#spaces[0].free > this.#spaces[0].snapshot,
-      stepBytes,
+      stepBytes: Math.min(intervalBytes / 2, stepMax),
       // A log with a volume of its own waits for the snapshot disk only to keep that volume from filling.
       leadBytes: logVolume === undefined ? intervalBytes / 2 : logVolume.freeBytes / (keep + 2),
-      spareBytes: logSpace.free - logSpace.snapshot * (1 + reserveShare) - logBytesMin,
+      spareBytes: logSpace.free - logSpace.snapshot,
     };
   }
 
@@ -204,7 +200,7 @@ class Planner {
     const { paceBytes, logBytesMin } = this.#policy;
     const { free, room, snapshot } = this.#spaces.at(-1)!;
     const fitting = (bytes: number, snapshotBytes: number): number => (bytes - (keep + 1) * snapshotBytes) / (keep + 2);
-    const forLimit = fitting(paceBytes - Math.min(this.#asideBytes, paceBytes * asideShare), this.#snapshotBytes);
+    const forLimit = fitting(paceBytes, this.#snapshotBytes);
     // An old, long log goes only after `keep` more snapshots, so those must fit into the free space.
     const forVolume = Math.min(fitting(room * (1 - reserveShare), snapshot), free / (keep + 1));
     // Against a snapshot storm: the limit is worth one byte of snapshot per byte of log, and the volume four, or as
@@ -213,31 +209,24 @@ class Planner {
     return Math.max(Math.min(Math.max(forLimit, this.#snapshotBytes), forVolume), least, logBytesMin);
   }
 
-  /** The zxid of the last snapshot at or before the time `since`, or of a later one if the files would not fit. */
-  #oldestRetained(since: number, bytesMax: number): number {
-    // Snapshots from before the oldest log lead nowhere.
-    const snapshots = reaching(this.#usage.snapshots, this.#usage.logs.at(0)?.zxid);
-    const byAge = snapshots.findLastIndex(({ modified }) => modified <= since);
-    const fits = ({ zxid }: MeasuredFile): boolean => {
-      const sizes = sizesFrom(this.#usage, zxid);
-      return total(sizes) <= bytesMax && !this.#isShortWith(sizes);
-    };
-    return snapshots.slice(Math.max(0, byAge)).find(fits)?.zxid ?? Infinity;
+  #fits(zxid: number, logsFrom: number, bytesMax: number): boolean {
+    const sizes = sizesFrom(this.#usage, zxid, logsFrom);
+    return total(sizes) <= bytesMax && !(this.#policy.makesRoom === true && this.#isShortWith(sizes));
   }
 
-  /** Set-aside data may be the only copy of committed writes, so it goes only where snapshots and purges cannot help. */
-  #asideToDelete(stored: number, bytesMax: number): MeasuredAside | undefined {
-    const { asides } = this.#usage;
-    const { keepMin, logBytesMin } = this.#policy;
-    const oldest = asides.slice(0, -1).find((one) => !isStandalone(one));
-    if (oldest !== undefined && stored > bytesMax && this.#asideBytes > bytesMax * asideShare) return oldest;
-    // The others go only if a volume is about to fill, and if that saves it.
-    const inOrder = [...asides.filter((one) => !isStandalone(one)), ...asides.filter(isStandalone)];
-    for (const { share, free, room, snapshot } of this.#spaces) {
-      const lacking = Math.max(snapshot + logBytesMin - free, (keepMin + 1) * snapshot + 8 * logBytesMin - room);
-      const gain = asides.reduce((sum, one) => sum + share(one), 0);
-      if (lacking > 0 && gain >= Math.max(lacking, logBytesMin)) return inOrder.find((one) => share(one) > 0);
-    }
-    return undefined;
+  /** The oldest zxid from which a backup can continue, if its logs fit beside the snapshots from `kept` on. */
+  #oldestUnfetched(kept: number, historyMax: number): number {
+    const { zxids = [], bytesMax = 0 } = this.#policy.backups ?? {};
+    const firstLogged = this.#usage.logs.at(0)?.zxid ?? Infinity;
+    const limit = Math.min(historyMax, bytesMax);
+    return Math.min(...zxids.filter((zxid) => zxid + 1 >= firstLogged && this.#fits(kept, zxid, limit)));
+  }
+
+  /** The zxid of the last snapshot at or before the time `since`, or of a later one if the files would not fit. */
+  #oldestRetained(since: number, logsFrom: number, bytesMax: number): number {
+    // Snapshots from before the oldest log lead nowhere.
+    const snapshots = reaching(this.#usage.snapshots, this.#usage.logs.at(0)?.zxid);
+    const young = snapshots.slice(Math.max(0, snapshots.findLastIndex(({ modified }) => modified <= since)));
+    return young.find(({ zxid }) => this.#fits(zxid, logsFrom, bytesMax))?.zxid ?? Infinity;
   }
 }

@@ -24,6 +24,8 @@ export interface Files {
   rename(from: string, to: string): void;
   /** Durably gives a file a second name, without copying it where the file system allows. */
   link?(from: string, to: string): void;
+  /** Like `link`, but returns false where that would copy. */
+  hardLink?(from: string, to: string): boolean;
   /** Creates a directory with its parents when missing, durably. */
   makeDir(dir: string): void;
   /** Deletes a file, durably. */

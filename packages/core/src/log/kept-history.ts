@@ -32,9 +32,12 @@ export function keepHistory(files: Files, dirs: HistoryDirs, zxid: number, share
   const logs = allLogs.filter((log) => log.zxid <= upTo);
   // An interrupted SNAP leaves older snapshots without their logs, and those may hold uncommitted transactions.
   const snapshots = reaching(snapshotsIn(files.list(dirs.snapDir)), allLogs.at(0)?.zxid);
-  const link = (from: string, dir: string, name: string): void => {
+  const link = (from: string, dir: string, name: string): boolean => {
     discard(files, dir, name);
+    // Copying gigabytes would block the server. Backfill fetches them afterward.
+    if (files.hardLink !== undefined) return files.hardLink(from, `${dir}/${name}`);
     linkOrCopy(files, from, `${dir}/${name}`);
+    return true;
   };
   unlessFull(() => {
     extendKept(files, dirs, upTo);
@@ -44,8 +47,7 @@ export function keepHistory(files: Files, dirs: HistoryDirs, zxid: number, share
     for (const { name } of logs) link(`${dirs.logDir}/${name}`, kept.logDir, name);
     if (last === undefined) return;
     const partial = `${kept.logDir}/${partialFile}`;
-    link(`${dirs.logDir}/${last.name}`, kept.logDir, partialFile);
-    if (cutAfter(files, partial, upTo)) files.rename(partial, `${kept.logDir}/${last.name}`);
+    if (link(`${dirs.logDir}/${last.name}`, kept.logDir, partialFile) && cutAfter(files, partial, upTo)) files.rename(partial, `${kept.logDir}/${last.name}`);
   });
   discard(files, kept.logDir, partialFile);
 }

@@ -7,9 +7,9 @@
 import { epochOf } from '@corral/protocol';
 import type { Epoch } from '@corral/protocol';
 import { epochMarks, markNoVote, readEpochCopy, readEpochFile, writeEpochFile } from './epoch-files.ts';
-import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
-import { linkOrCopy } from './files.ts';
+import { logFilesIn, snapshotsIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
+import { directoriesAside } from './keep-aside.ts';
 import { forgetNewestLog } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 
@@ -50,38 +50,6 @@ function move(files: Files, dirs: HistoryDirs, name: string): void {
   for (const snapshot of snapshotsIn(files.list(snapDir)))
     files.rename(`${snapDir}/${snapshot.name}`, `${snapDir}/${name}/${snapshot.name}`);
   writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isSetAside);
-}
-
-/** The directory for the history that a TRUNC or SNAP replaces. */
-export interface Aside {
-  readonly name: string;
-  /** The history may be wrong or have gaps. All of its files are set aside. */
-  readonly isSuspect: boolean;
-}
-
-/**
- * Links the history into a subdirectory on which a server can start. It runs before the first change, so that no crash
- * loses a file. The second newest snapshot is included in case the newest is unreadable.
- */
-export function keepAside(files: Files, dirs: HistoryDirs, { name, isSuspect }: Aside): void {
-  const snapshots = snapshotsIn(files.list(dirs.snapDir)).slice(isSuspect ? 0 : -2);
-  const logs = logFilesIn(files.list(dirs.logDir));
-  const free = directoriesAside(files, dirs, name);
-  const keep = (dir: string, file: string): void => linkOrCopy(files, `${dir}/${file}`, `${dir}/${free}/${file}`);
-  for (const snapshot of snapshots) keep(dirs.snapDir, snapshot.name);
-  for (const log of isSuspect || snapshots.length === 0 ? logs : logsAfter(logs, snapshots[0].zxid))
-    keep(dirs.logDir, log.name);
-}
-
-/** Creates the subdirectory `name` in snapDir and logDir, with a numeric suffix if it is in use. Returns its name. */
-function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs, name: string): string {
-  const isFree = (candidate: string): boolean =>
-    files.list(`${snapDir}/${candidate}`).length === 0 && files.list(`${logDir}/${candidate}`).length === 0;
-  let free = name;
-  for (let count = 2; !isFree(free); count++) free = `${name}-${count}`;
-  files.makeDir(`${snapDir}/${free}`);
-  if (logDir !== snapDir) files.makeDir(`${logDir}/${free}`);
-  return free;
 }
 
 /** The highest epoch found on disk, which is a lower bound on the accepted epoch. */

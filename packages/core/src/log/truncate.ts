@@ -8,8 +8,8 @@ import { cutKept } from './kept-history.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { cutLog, findCut } from './log-cut.ts';
 import { forgetNewestLog } from './newest-log.ts';
-import { keepAside } from './set-aside.ts';
-import type { Aside } from './set-aside.ts';
+import { keepAside, keepTail } from './keep-aside.ts';
+import type { Aside } from './keep-aside.ts';
 
 /**
  * Durably removes all transactions after `zxid`, which need not be in the history. The caller must reload the state to
@@ -25,8 +25,10 @@ export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, 
   const holding = logs.filter((log) => log.zxid <= zxid).at(-1);
   const cut = holding && findCut(files, `${logDir}/${holding.name}`, zxid);
   const isExact = cut?.last === zxid || snapshots.some((snapshot) => snapshot.zxid === zxid);
-  if (!isExact && snapshots.some((snapshot) => snapshot.zxid > zxid)) return;
-  if (aside !== undefined) keepAside(files, { snapDir, logDir }, aside);
+  const cutsSnapshot = snapshots.some((snapshot) => snapshot.zxid > zxid);
+  if (!isExact && cutsSnapshot) return;
+  if (aside?.isTail === true && !cutsSnapshot) keepTail(files, { snapDir, logDir }, aside.name, zxid, cut?.offset);
+  else if (aside !== undefined) keepAside(files, { snapDir, logDir }, aside);
   cutKept(files, { snapDir, logDir }, zxid);
   forgetNewestLog(files, { snapDir, logDir });
   const beyond = newestFirst({ snapDir, logDir }, snapshots, logs).filter((file) => file.zxid > zxid);

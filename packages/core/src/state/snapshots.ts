@@ -39,6 +39,7 @@ export function snapshotOf(
   let borrowed: Uint8Array | undefined;
   return {
     zxid,
+    bytes: snapshotBytesOf({ tree }),
     next: (how) => {
       if (borrowed !== undefined) writer.recycle(borrowed);
       for (;;) {
@@ -57,7 +58,7 @@ export function snapshotOf(
 }
 
 /** The size of an uncompressed snapshot, without its sessions and ACLs. */
-export const snapshotBytesOf = ({ tree }: State): number => tree.dataBytes + tree.count * nodeFixedBytes;
+export const snapshotBytesOf = ({ tree }: Pick<State, 'tree'>): number => tree.dataBytes + tree.count * nodeFixedBytes;
 
 const snapCountFor = (state: State): number => Math.max(snapCountMin, snapshotBytesOf(state) / snapshotBytesPerTxn);
 

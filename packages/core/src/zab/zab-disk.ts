@@ -171,15 +171,18 @@ export class ZabDisk {
    * has lost data, and this server cannot know that.
    */
   #aside(kind: 'TRUNC' | 'SNAP', to: Zxid): Aside {
-    const { last } = this.#local.history;
+    const { history } = this.#local;
+    const { last } = history;
     const name = `discarded-${zxidHex(last)}`;
     const meaning =
       epochOf(last) === 0
         ? 'They were committed by a standalone server, and the ensemble does not serve them'
         : 'After a leader failure they are uncommitted; after a restore or a loss of data they may be the only copy';
     const what = `${kind} to ${formatZxid(to)} removes transactions up to ${formatZxid(last)} that the leader may lack`;
-    this.#local.note('warn', `${what}: the old history is kept in version-2/${name}. ${meaning}`);
-    return { name, isSuspect: false };
+    this.#local.note('warn', `${what}: they are kept in version-2/${name}. ${meaning}`);
+    // A leader proposes only after it has committed the earlier epochs.
+    const first = (to >= history.base ? history.at(history.indexAfter(to))?.zxid : undefined) ?? to;
+    return { name, isSuspect: false, isTail: epochOf(first) > 0 && epochOf(first) === epochOf(last) };
   }
 
   /** Reloads the state from disk, because the tree contains truncated transactions. */

@@ -110,7 +110,7 @@ export class Backfill {
   async #fill(isCurrent: () => boolean): Promise<void> {
     const { host, facts } = this.#member;
     let { archive, missing } = await this.#survey();
-    for (const peer of this.#peers) {
+    for (const peer of host.disk.keepsHistory ? this.#peers : []) {
       const transfer = new Transfer({ host, facts, archive, calls: this.#calls, peer, isCurrent });
       for (const span of missing) if (isCurrent()) await transfer.fill(span).catch(this.#failed);
       this.#floor = Math.max(this.#floor, transfer.floor);

@@ -10,7 +10,7 @@ import { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd } from './inspe
 import type { InspectedFiles } from './inspect.ts';
 import { measureDisk, volumeStates } from '../storage/disk-usage.ts';
 import { NodeFiles, temporaryPrefix } from '../storage/node-files.ts';
-import { historyReach } from '../storage/retention.ts';
+import { historyReach, purgeAsideCommand } from '../storage/retention.ts';
 
 export interface Finding {
   readonly level: 'ok' | 'note' | 'problem';
@@ -88,10 +88,11 @@ export async function spaceFindings(dirs: HistoryDirs): Promise<Finding[]> {
   const usage = await measureDisk(dirs);
   const logsOf = (name: string): string =>
     dirs.logDir === dirs.snapDir ? '' : ` with its logs in ${path.join(dirs.logDir, name)}`;
+  const command = purgeAsideCommand({ dataDir: path.dirname(dirs.snapDir), dataLogDir: path.dirname(dirs.logDir) });
   const asides = usage.asides.map((aside): Finding => ({
     level: 'note',
     file: path.join(dirs.snapDir, aside.name),
-    text: `set-aside data, which takes ${mib(asideBytes([aside]))}${logsOf(aside.name)}: the server may delete it for space, unless you add .keep to its name`,
+    text: `set-aside data, which takes ${mib(asideBytes([aside]))}${logsOf(aside.name)}: it may be the only copy of some writes, and stays until you run \`${command}\``,
   }));
   const low = volumeStates(dirs, usage)
     .filter(({ isLow }) => isLow)

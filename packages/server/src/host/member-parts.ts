@@ -15,7 +15,8 @@ import type { MemberParts } from './member-ports.ts';
 import { PeerAllowlist } from '../net/peer-allowlist.ts';
 import type { HeldPorts } from '../net/peer-network.ts';
 import { ensembleOptions } from './replica-options.ts';
-import { recoveryOptions, reportRestored } from '../storage/restore.ts';
+import { damagedName } from '../storage/disk-usage.ts';
+import { dataDirs, recoveryOptions, reportRestored } from '../storage/restore.ts';
 import type { Security } from '../security/security.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 
@@ -29,8 +30,7 @@ export function restoreAsMember(
   options: ReplicaOptions,
   logger: Logger,
 ): Restored {
-  const time = new Date().toISOString().replace(/[:.]/g, '-');
-  const asideName = `damaged-${time}`;
+  const asideName = damagedName(dataDirs(config));
   const member = bootMember(
     new NodeFiles(),
     {

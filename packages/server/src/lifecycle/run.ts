@@ -1,6 +1,7 @@
 // `corral server`: loads the configuration, starts the server and handles signals.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isDiskFull } from '@corral/core';
 import { formatHostPort } from '@corral/protocol';
 import { chooseInternals, usesInternals } from '../net/internals.ts';
 import { ConfigError, loadConfig } from '../config/load.ts';
@@ -13,10 +14,11 @@ import { MemberRecovery } from './member-recovery.ts';
 import { notifyReady } from './systemd-notify.ts';
 import { CorralServer } from './server.ts';
 import { explainAdminError, explainStartError } from './start-errors.ts';
+import { RoomWait } from './wait-for-room.ts';
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** An exit code, or a restart after the server's vote was restored. */
+/** An exit code, or a restart after the server's vote was restored or its volume was full. */
 type Outcome = number | 'restart';
 
 interface Started {
@@ -36,14 +38,15 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
   }
   // A broken pipe to the log collector must not crash the server.
   process.stdout.on('error', () => undefined);
+  const room = new RoomWait();
   for (;;) {
-    const outcome = await runOnce(argv, env, stop);
+    const outcome = await runOnce(argv, env, room, stop);
     if (outcome !== 'restart') return outcome;
   }
 }
 
 /** Each run loads the configuration, because a reconfiguration may have rewritten it. */
-async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: AbortSignal): Promise<Outcome> {
+async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, room: RoomWait, stop?: AbortSignal): Promise<Outcome> {
   let loaded: LoadedConfig;
   try {
     loaded = loadConfig({ argv, env, cwd: currentDirectory() });
@@ -56,8 +59,14 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: A
   await logger.open();
   chooseInternals(loaded.config.nodeInternals);
   setV8Flags(heapFor(availableMemory().container), env);
+  const outcome = await startAndServe(loaded, logger, env, stop);
+  if (outcome !== 'full') return outcome;
+  return (await room.wait(loaded, logger, stop)) ? 'restart' : exitCodes.ok;
+}
+
+async function startAndServe(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv, stop?: AbortSignal): Promise<Outcome | 'full'> {
   const started = await start(loaded, logger, env);
-  if (typeof started === 'number') return started;
+  if (typeof started !== 'object') return started;
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.
   void notifyReady(env, logger);
   return serve(started, loaded, logger, stop);
@@ -78,7 +87,7 @@ function makeLogger({ config }: LoadedConfig): Logger {
 }
 
 /** Starts the server. Resolves to the process exit code instead if startup fails. */
-async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv): Promise<Started | number> {
+async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv): Promise<Started | number | 'full'> {
   const { config } = loaded;
   for (const { key, reason } of loaded.ignored) logger.warn({ key, reason }, 'setting ignored');
   for (const notice of loaded.notices) logger.warn({}, notice);
@@ -99,6 +108,7 @@ async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEn
     });
     return started!;
   } catch (error) {
+    if (loaded.ensemble !== undefined && isDiskFull(error)) return 'full';
     const reason = explainStartError(error, loaded);
     logger.fatal({ reason }, 'the server failed to start');
     logger.flush();
@@ -112,7 +122,7 @@ async function serve(
   loaded: LoadedConfig,
   logger: Logger,
   stop?: AbortSignal,
-): Promise<Outcome> {
+): Promise<Outcome | 'full'> {
   let stopNow: (code: number) => void = () => undefined;
   const stoppedNow = new Promise<number>((resolve) => (stopNow = resolve));
   let signals = 0;
@@ -136,10 +146,14 @@ async function serve(
     await nextTurn();
     await nextTurn();
   }
+  const { disk } = server.host;
+  const isFull = loaded.ensemble !== undefined && signals === 0 && isDiskFull(disk.failure);
+  if (isFull) await new Promise((resolve) => disk.release(resolve));
   logger.flush();
   stop?.removeEventListener('abort', onAbort);
   process.off('SIGTERM', onSignal);
   process.off('SIGINT', onSignal);
+  if (isFull && signals === 0) return 'full';
   return restarts() ? 'restart' : code;
 }
 

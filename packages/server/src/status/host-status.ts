@@ -67,7 +67,7 @@ interface StatusSources {
   readonly security: Security;
   readonly logger: Logger;
   readonly audit: AuditLog | undefined;
-  readonly disk: Pick<Autopurge, 'gauges' | 'usage'>;
+  readonly disk: Pick<Autopurge, 'gauges' | 'usage' | 'backups'>;
 }
 
 export class HostStatus implements ServerStatus {
@@ -86,6 +86,7 @@ export class HostStatus implements ServerStatus {
   readonly security: Security;
   readonly guesses = new LoginThrottle();
   readonly decidedLog: ServerStatus['decidedLog'] = (...query) => readCommittedLog(this.#host, this, ...query);
+  readonly backupFetched = (backup: string, zxid: number): void => this.disk.backups.fetched(backup, zxid);
   readonly #audit: AuditLog | undefined;
   readonly #host: EngineHost;
   readonly #listener: ClientListener;

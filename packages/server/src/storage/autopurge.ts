@@ -1,13 +1,14 @@
 // Runs the core's disk budget on a server: supplies its timers and measurements, and reports in the log and the metrics.
 
 import { DiskBudget, asideBytes, planDisk, snapshotBytesOf } from '@corral/core';
-import type { MeasuredAside, BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
+import type { BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
 import type { LiveSettings } from '../config/live.ts';
 import type { Logger } from '../logging/logger.ts';
-import { measureDisk, measureVolumes, removeAside, volumeStates } from './disk-usage.ts';
+import { BackupPositions } from './backup-positions.ts';
+import { measureDisk, measureVolumes, volumeStates } from './disk-usage.ts';
 import type { VolumeState } from './disk-usage.ts';
 import { startPurging } from './purge.ts';
-import { diskPolicy, isPurging, reachOf } from './retention.ts';
+import { diskPolicy, isPurging, keepsHistory, purgeAsideCommand, reachOf } from './retention.ts';
 import { task } from './task.ts';
 
 /** Others may fill the volume, so its free space is polled. A change by `freeShare` has the files measured. */
@@ -30,19 +31,15 @@ type DiskGauges = Record<
   number
 >;
 
-export const reportAsideDeleted = (logger: Logger, aside: MeasuredAside): void =>
-  logger.warn(
-    { directory: aside.name, bytes: asideBytes([aside]) },
-    'set-aside data was deleted: it does not fit into history.maxSizeInMb or the free disk space',
-  );
-
 export class Autopurge {
+  readonly backups = new BackupPositions();
   readonly #parts: AutopurgeParts;
   readonly #budget: DiskBudget;
   /** The latest measurement. Metrics come from it, so that a scrape never waits for the disk. */
   #usage: DiskUsage;
   #measuredAt = 0;
   #warnedAt = -Infinity;
+  #asidesReported = 0;
   #labelsPurged = { before: 0, at: 0 };
   #polling: NodeJS.Timeout | undefined;
   #stopPurging: (() => void) | undefined;
@@ -69,11 +66,9 @@ export class Autopurge {
         this.#measuredAt = performance.now();
         return (this.#usage = await measureDisk(disk.dirs));
       }),
-      policy: (volumes) => (isPurging(settings) ? diskPolicy(settings, volumes) : undefined),
+      policy: (volumes) => (isPurging(settings) ? diskPolicy(settings, volumes, this.backups.zxids) : undefined),
       treeBytes: () => this.#treeBytes,
-      isServing: () => host.engine.isServing,
       requestSnapshot: () => host.step({ kind: 'snapshotDue' }),
-      removeAside: (name) => task(() => removeAside(disk.dirs, name)),
       report: (event) => this.#report(event),
     });
   }
@@ -82,6 +77,7 @@ export class Autopurge {
   start(): void {
     const { settings } = this.#parts;
     const schedule = (): void => {
+      this.#parts.host.disk.keepsHistory = keepsHistory(settings);
       this.#stopPurging?.();
       if (this.#isStopped) return;
       this.#stopPurging = startPurging(settings.config.purgeIntervalHours, () => this.#budget.purge());
@@ -144,12 +140,15 @@ export class Autopurge {
     const { logger } = this.#parts;
     if (event.kind === 'failed')
       return logger.error({ error: String(event.error) }, 'old snapshots and logs could not be deleted');
-    if (event.kind === 'asideDeleted') return reportAsideDeleted(logger, event);
-    if (event.removed.length > 0) return logger.info({ files: event.removed.length }, 'old snapshots and logs deleted');
-    this.#purgeLabels();
+    const files = event.removed.length;
+    if (files > 0 && event.plan?.isShort === true) return logger.warn({ files }, 'disk space is low: old snapshots and logs deleted');
+    if (files > 0) return logger.info({ files }, 'old snapshots and logs deleted');
+    this.#purgeLabels(event.plan?.logsFrom);
+    this.#reportAsides();
     const volume = this.#volume;
     if (volume?.isLow !== true || performance.now() - this.#warnedAt < warningIntervalMs) return;
     this.#warnedAt = performance.now();
+    this.#reportAsides('again');
     const advice = event.plan === undefined ? 'enable autopurge.purgeInterval' : 'delete other files';
     logger.warn(
       { directory: volume.dir, freeBytes: volume.freeBytes, usedPercent: volume.usedPercent },
@@ -157,8 +156,20 @@ export class Autopurge {
     );
   }
 
-  #purgeLabels(): void {
-    const [before, at] = [reachOf(this.#usage)?.zxid ?? 0, performance.now()];
+  /** Warns at startup, and of each new directory. */
+  #reportAsides(when?: 'again'): void {
+    const [{ asides }, { logger, settings }] = [this.#usage, this.#parts];
+    if (asides.length > (when === 'again' ? 0 : this.#asidesReported))
+      logger.warn(
+        { directories: asides.length, newest: asides.at(-1)!.name, bytes: asideBytes(asides) },
+        'set-aside data may be the only copy of some writes, so the server never deletes it: check it, then run ' +
+          `\`${purgeAsideCommand(settings.config)}\``,
+      );
+    this.#asidesReported = asides.length;
+  }
+
+  #purgeLabels(logsFrom = Infinity): void {
+    const [before, at] = [Math.min(reachOf(this.#usage)?.zxid ?? 0, logsFrom), performance.now()];
     // Labels of purged transactions may still arrive from other members.
     if (before === this.#labelsPurged.before && at - this.#labelsPurged.at < poll.measureMs) return;
     this.#labelsPurged = { before, at };

@@ -1,12 +1,14 @@
 // Measures the data files and their volumes.
 
+import { readdirSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { keptDirs, logFilesIn, snapshotsIn } from '@corral/core/storage';
 import type { MeasuredAside, DiskUsage, HistoryDirs, MeasuredFile, NamedFile, Volume } from '@corral/core';
+import { blockBytesOf } from './block-size.ts';
 import { labelFilesIn } from './label-files.ts';
-import { errorCode, temporaryPrefix } from './node-files.ts';
+import { NodeFiles, errorCode, temporaryPrefix } from './node-files.ts';
 import { onSnapshotDisk, readdir, rm, stat, statfs } from './snapshot-disk.ts';
 
 /** Only the names that a server generates, so that renaming a directory protects it. */
@@ -33,7 +35,8 @@ const inodeOf = ({ dev, ino, size }: Stats): string => `${dev}:${ino}:${Number.i
 async function volumeOf(dir: string): Promise<Volume> {
   const found = await statfs(dir).catch(() => undefined);
   if (found === undefined || found.blocks === 0) return { bytes: Infinity, freeBytes: Infinity };
-  return { bytes: found.blocks * found.bsize, freeBytes: found.bavail * found.bsize };
+  const unit = await blockBytesOf(dir, found);
+  return { bytes: found.blocks * unit, freeBytes: found.bavail * unit };
 }
 
 export async function measureVolumes({ snapDir, logDir }: HistoryDirs): Promise<Volumes> {
@@ -116,6 +119,17 @@ async function filesIn(dir: string): Promise<Stats[]> {
     if (found?.isFile() === true) files.push(found);
   }
   return files;
+}
+
+/** The directory for damaged files: that of an attempt which moved none, or a new one. */
+export function damagedName({ snapDir, logDir }: HistoryDirs): string {
+  const last = readdirSync(snapDir, { withFileTypes: true })
+    .flatMap((one) => (one.isDirectory() && one.name.startsWith('damaged-') && asideName.test(one.name) ? one.name : []))
+    .sort()
+    .at(-1);
+  const names = [snapDir, logDir].flatMap((dir) => (last === undefined ? [] : new NodeFiles().list(join(dir, last))));
+  const isUnused = last !== undefined && snapshotsIn(names).length + logFilesIn(names).length === 0;
+  return isUnused ? last : `damaged-${new Date().toISOString().replace(/[:.]/g, '-')}`;
 }
 
 export async function removeAside({ snapDir, logDir }: HistoryDirs, name: string): Promise<void> {

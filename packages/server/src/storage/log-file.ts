@@ -4,12 +4,12 @@
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
-import { logEndBytes } from '@corral/core';
+import { isDiskFull, logEndBytes } from '@corral/core';
 import type { LogFile, Task } from '@corral/core';
 import { durableWriteFlag, newFileMode } from '../platform/index.ts';
 import { blockBytes, stageFor } from './direct-io.ts';
 import type { Stage } from './direct-io.ts';
-import { errorCode, statOf } from './node-files.ts';
+import { statOf } from './node-files.ts';
 import { task } from './task.ts';
 
 export interface LogFileOptions {
@@ -203,8 +203,7 @@ export class NodeLogFile implements LogFile {
   /** A full disk only disables preallocation, since data may still fit. Any other error is fatal. */
   #fillFailed(error: Error): void {
     this.#fillEnabled = false;
-    const code = errorCode(error);
-    if (code === 'ENOSPC' || code === 'EDQUOT')
+    if (isDiskFull(error))
       this.#options.warn(`${this.path}: no space to preallocate the transaction log: ${error.message}`);
     else this.#failure = error;
   }
@@ -227,17 +226,24 @@ export class NodeLogFile implements LogFile {
   }
 
   finish(size: number, header?: Uint8Array): Task {
-    return task(() => this.#finish(size, header));
+    const { plain } = this.#fds;
+    return task(() =>
+      this.#close(async () => {
+        if (header !== undefined) await call((done) => fs.write(plain, header, 0, header.length, 0, done));
+        for (const end of [size, size + logEndBytes]) await call((done) => fs.ftruncate(plain, end, done));
+        if (this.#options.forceSync) await call((done) => fs.fsync(plain, done));
+      }),
+    );
   }
 
-  async #finish(size: number, header: Uint8Array | undefined): Promise<void> {
+  readonly release: Task = task(() => this.#close());
+
+  async #close(lastWrites?: () => Promise<void>): Promise<void> {
     this.#fillEnabled = false;
     if (this.#filling) await new Promise<void>((resolve) => (this.#afterFilling = resolve));
     await this.#headerWrite;
     try {
-      if (header !== undefined) await call((done) => fs.write(this.#fds.plain, header, 0, header.length, 0, done));
-      for (const end of [size, size + logEndBytes]) await call((done) => fs.ftruncate(this.#fds.plain, end, done));
-      if (this.#options.forceSync) await call((done) => fs.fsync(this.#fds.plain, done));
+      await lastWrites?.();
     } finally {
       this.#stage?.release();
       const { plain, append, fill } = this.#fds;

@@ -2,20 +2,25 @@
 
 import { join } from 'node:path';
 import { RecoveryRefused, RestoredState, compactHistory, isSetAside, keptDirs, planDisk, purge } from '@corral/core';
-import { recover, run, snapshotBytesOf, snapshotOf } from '@corral/core';
+import { isDiskFull, recover, run, snapshotBytesOf, snapshotOf } from '@corral/core';
 import type { DiskPlan, DiskUsage, HistoryDirs, ReplicaOptions } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import type { LiveSettings } from '../config/live.ts';
 import type { Logger } from '../logging/logger.ts';
-import { reportAsideDeleted } from './autopurge.ts';
-import { measureDisk, removeAside } from './disk-usage.ts';
-import { NodeFiles, errorCode, temporaryPrefix } from './node-files.ts';
+import { measureDisk } from './disk-usage.ts';
+import { NodeFiles, temporaryPrefix } from './node-files.ts';
 import { NodeStorage } from './node-storage.ts';
 import { dataDirs, recoveryOptions } from './restore.ts';
 import { diskPolicy, isPurging } from './retention.ts';
 import { promised } from './task.ts';
 
-const isDiskFull = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '');
+/** Room for the epoch files and a new log. */
+const startBytes = 512 << 10;
+
+/** True if the server lacks room for its first writes, or for a snapshot that is due. */
+const isFull = ({ snapVolume, logVolume = snapVolume }: DiskUsage, plan: DiskPlan): boolean =>
+  Math.min(snapVolume.freeBytes, logVolume.freeBytes) < startBytes ||
+  (plan.tailBytes >= plan.intervalBytes && !plan.hasRoomForSnapshot);
 
 /** The caller must hold the lock of the data directories. Returns the usage afterward. */
 export async function makeRoom(settings: LiveSettings, options: ReplicaOptions, logger: Logger): Promise<DiskUsage> {
@@ -23,23 +28,21 @@ export async function makeRoom(settings: LiveSettings, options: ReplicaOptions, 
   removeLeftovers(dirs, logger);
   removeLeftovers(keptDirs(dirs), logger);
   let usage = await measureDisk(dirs);
-  const planFor = (treeBytes: number): DiskPlan => planDisk(usage, diskPolicy(settings, usage), treeBytes, Date.now());
-  const state = isPurging(settings) && planFor(0).isShort ? intactState(settings, options, logger) : undefined;
+  const planFor = (treeBytes: number): DiskPlan => planDisk(usage, { ...diskPolicy(settings, usage), makesRoom: true }, treeBytes, Date.now());
+  const state = isPurging(settings) && isFull(usage, planFor(Infinity)) ? intactState(settings, options, logger) : undefined;
   if (state === undefined) return usage;
   const treeBytes = snapshotBytesOf(state);
+  if (!isFull(usage, planFor(treeBytes))) return usage;
   for (let plan = planFor(treeBytes); plan.isShort; plan = planFor(treeBytes)) {
-    const { keep, keepFrom, aside } = plan;
+    const { keep } = plan;
     const removed = await promised<readonly string[]>((done) =>
-      run(purge(new NodeStorage(), dirs, keep, undefined, keepFrom), done),
+      run(purge(new NodeStorage(), dirs, keep, undefined, plan), done),
     );
     const logBytes = usage.logs.reduce((sum, { bytes }) => sum + bytes, 0);
     if (removed.length > 0) logger.warn({ files: removed.length }, 'disk space is low: old snapshots and logs deleted');
     else if (keep === 1 && logBytes > plan.intervalBytes && (await compact(dirs, state, options)))
       logger.warn({ zxid: formatZxid(state.tree.lastZxid) }, 'disk space is low: the log was replaced by a snapshot');
-    else if (aside !== undefined) {
-      await removeAside(dirs, aside.name);
-      reportAsideDeleted(logger, aside);
-    } else {
+    else {
       const advice = keep > 1 ? `remove autopurge.snapRetainCount=${keep}` : 'free space for one snapshot';
       logger.warn(
         { directory: dirs.snapDir, freeBytes: usage.snapVolume.freeBytes, snapshotBytes: treeBytes },

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { isDiskFull } from '@corral/core/storage';
 import type { Files } from '@corral/core';
 import {
   errorCode,
@@ -70,7 +71,7 @@ export class NodeFiles implements Files {
       });
     } catch (error) {
       // No space for a copy, so truncate in place: a full disk often causes a torn log, and must not prevent startup.
-      if (!['ENOSPC', 'EDQUOT'].includes(errorCode(error) ?? '')) throw error;
+      if (!isDiskFull(error)) throw error;
       // That would also cut the log in discarded-*, which may be the only copy of its tail.
       if (fs.statSync(file).nlink > 1) throw error;
       withFile(file, 'r+', (fd) => {
@@ -102,12 +103,17 @@ export class NodeFiles implements Files {
   }
 
   link(from: string, to: string): void {
+    if (!this.hardLink(from, to)) this.copy(from, to);
+  }
+
+  hardLink(from: string, to: string): boolean {
     try {
       fs.linkSync(from, to);
     } catch {
-      return this.copy(from, to); // not every file system has hard links
+      return false; // not every file system has hard links
     }
     this.syncDir(path.dirname(to));
+    return true;
   }
 
   makeDir(dir: string): void {

@@ -73,6 +73,7 @@ export class NodeStorage implements Storage {
         isInPlace: (size) => file.isInPlace(size),
         read: (size) => file.read(size),
         finish: (size, header) => file.finish(size, header),
+        release: file.release,
       };
     });
   }

@@ -1,7 +1,7 @@
 // Purges old snapshots and logs, periodically or on demand. Only verified snapshots count toward the retain count.
 
-import { join } from 'node:path';
-import { goodSnapshots, isStandalone, obsoleteFiles, purge, run } from '@corral/core';
+import { basename, join } from 'node:path';
+import { goodSnapshots, obsoleteFiles, purge, run } from '@corral/core';
 import type { HistoryDirs } from '@corral/core';
 import { timerMs } from '../util/timers.ts';
 import { measureDisk, removeAside } from './disk-usage.ts';
@@ -32,25 +32,22 @@ export class Purger {
     const good = await promised<ReadonlySet<string>>((done) =>
       run(goodSnapshots(this.#storage, this.#dirs, this.#keep), done),
     );
-    const files = await promised<string[]>((done) =>
-      run(obsoleteFiles(this.#storage, this.#dirs, this.#keep, good), done),
-    );
-    return [...files, ...(await this.#oldDiscarded()).map((name) => join(this.#dirs.snapDir, name))];
+    return promised<string[]>((done) => run(obsoleteFiles(this.#storage, this.#dirs, this.#keep, good), done));
   }
 
   /** Deletes old snapshots and transaction logs, and returns their paths. */
   async run(): Promise<readonly string[]> {
-    const files = await promised<readonly string[]>((done) => run(purge(this.#storage, this.#dirs, this.#keep), done));
-    const names = await this.#oldDiscarded();
-    for (const name of names) await removeAside(this.#dirs, name);
-    return [...files, ...names.map((name) => join(this.#dirs.snapDir, name))];
+    return promised<readonly string[]>((done) => run(purge(this.#storage, this.#dirs, this.#keep), done));
   }
 
-  /** Each leader failure may add one of these directories, and without autopurge nothing else deletes them. */
-  async #oldDiscarded(): Promise<string[]> {
-    const { asides } = await measureDisk(this.#dirs);
-    const discarded = asides.filter((one) => one.name.startsWith('discarded-') && !isStandalone(one));
-    return discarded.slice(0, -this.#keep).map(({ name }) => name);
+  /** The paths of the set-aside directories, oldest first. They may hold the only copy of some writes. */
+  async planSetAside(): Promise<readonly string[]> {
+    return (await measureDisk(this.#dirs)).asides.map(({ name }) => join(this.#dirs.snapDir, name));
+  }
+
+  /** Deletes these directories of `planSetAside`, with their logs. One that has appeared since then stays. */
+  async removeSetAside(planned: readonly string[]): Promise<void> {
+    for (const dir of await this.planSetAside()) if (planned.includes(dir)) await removeAside(this.#dirs, basename(dir));
   }
 }
 

@@ -7,6 +7,8 @@ import type { DiskPolicy, DiskUsage, HistoryDirs } from '@corral/core';
 import type { LiveSettings } from '../config/live.ts';
 import type { Volumes } from './disk-usage.ts';
 import { NodeFiles } from './node-files.ts';
+import { dirArguments } from './restore.ts';
+import type { Config } from '../config/load.ts';
 
 export const snapshotsKeptMin = 3;
 const defaults = { hours: 24, bytesMax: 10 * 2 ** 30, diskShare: 0.1 };
@@ -40,7 +42,15 @@ export function historyReach(dirs: HistoryDirs): Reach | undefined {
 
 export const isPurging = ({ config }: LiveSettings): boolean => config.purgeIntervalHours > 0;
 
-export function diskPolicy(settings: LiveSettings, { snapVolume, logVolume = snapVolume }: Volumes): DiskPolicy {
+/** An operator's own cleanup does not see `history/`, so without purging it exists only on request. */
+export const keepsHistory = (settings: LiveSettings): boolean =>
+  isPurging(settings) || (settings.config.historyRetainHours ?? settings.config.historyMaxSizeMb) !== undefined;
+
+export const purgeAsideCommand = (config: Pick<Config, 'dataDir' | 'dataLogDir'>): string =>
+  `corral purge ${dirArguments(config)} --set-aside`;
+
+/** `backups`: the zxids from which backups will continue. */
+export function diskPolicy(settings: LiveSettings, { snapVolume, logVolume = snapVolume }: Volumes, backups: readonly number[] = []): DiskPolicy {
   const { historyRetainHours, historyMaxSizeMb, snapRetainCount } = settings.config;
   const isCountGiven = settings.isGiven('snapRetainCount');
   // With only autopurge.* given, the server behaves as ZooKeeper does until the volume is in danger.
@@ -48,11 +58,13 @@ export function diskPolicy(settings: LiveSettings, { snapVolume, logVolume = sna
   const given = historyMaxSizeMb === undefined ? undefined : historyMaxSizeMb * 2 ** 20;
   const share = Math.min(snapVolume.bytes, logVolume.bytes) * defaults.diskShare;
   const keep = Math.max(snapshotsKeptMin, snapRetainCount);
+  const bytesMax = given ?? Math.min(share, defaults.bytesMax);
   return {
     keep,
     keepMin: isCountGiven ? keep : 1,
     retainMs: isLikeApache ? 0 : (historyRetainHours ?? defaults.hours) * 3_600_000,
-    bytesMax: given ?? (isLikeApache ? Number.MAX_SAFE_INTEGER : Math.min(share, defaults.bytesMax)),
+    bytesMax: isLikeApache && given === undefined ? Number.MAX_SAFE_INTEGER : bytesMax,
+    backups: { zxids: backups, bytesMax },
     // The default snapSizeLimitInKb is early enough for a purge to meet the limit of a large disk.
     paceBytes: given ?? (isLikeApache || share >= defaults.bytesMax ? Infinity : share),
     logBytesMin,

@@ -56,7 +56,7 @@ export function usageOf(disk: SimDisk): DiskUsage {
   };
 }
 
-/** The production budget, with the limit `diskBudgetBytes`. It does not see directories that were set aside. */
+/** The production budget, with the limit `diskBudgetBytes`. */
 export function budgetOf(
   disk: Disk,
   files: SimDisk,
@@ -74,8 +74,6 @@ export function budgetOf(
     policy: () => ({ keep, keepMin: keep, retainMs: Infinity, bytesMax, paceBytes: bytesMax, logBytesMin: 256 }),
     survey: (done) => disk.storage.pause(() => done(undefined, usageOf(files))),
     treeBytes: () => 0,
-    isServing: () => false,
-    removeAside: () => disk.storage.pause,
     report: () => undefined,
   });
 }

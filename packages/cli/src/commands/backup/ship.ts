@@ -74,7 +74,8 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
   }
   // Copy the old backup chain's log up to the new snapshot before publishing the new chain, so no zxid is missing.
   const overlap = async () => chain && outcome === 'current' && catchUp(chain);
-  const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap));
+  const gapAfter = chain && outcome !== 'current' ? endOf(chain).zxid : undefined;
+  const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap, gapAfter));
   if ((await catchUp(begun)) !== 'current')
     throw new Error('no server has the transaction log that follows the downloaded snapshot; try again');
   return begun;
@@ -210,12 +211,13 @@ async function begin(
   given: Source,
   { source, history }: Pick<Chain, 'source' | 'history'>,
   beforeManifest: () => Promise<unknown>,
+  gapAfter: Zxid | undefined,
 ): Promise<Chain> {
   const ended = new AbortController();
   const server = { ...given, signal: AbortSignal.any([given.signal, ended.signal]) };
   const keys: string[] = [];
   try {
-    const { zxid, body } = await openSnapshot(server);
+    const { zxid, body } = await openSnapshot(server, gapAfter);
     // A member without a quorum also serves snapshots, which may contain uncommitted transactions.
     const { reach, anchor, time: now, ttlNodes } = await pageAfter(server, zxid, source);
     if (reach !== 'follows')

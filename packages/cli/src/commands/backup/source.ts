@@ -22,6 +22,8 @@ export interface Source {
   /** Idle timeout of a response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+  /** Names the backup, so that the server purges the log that it has not fetched last. */
+  readonly backup?: string;
 }
 
 /** A failure of one server; the caller may try another. `code` selects the exit code. */
@@ -92,7 +94,8 @@ async function download(server: Source, command: string): Promise<{ headers: Hea
 /** Fetches a batch of transactions after zxid `after`; without it, only the server's state. Throws SourceFailed. */
 export async function readPage(server: Source, after?: Zxid, selection?: Selection): Promise<Page> {
   const select = selection === undefined ? '' : `&select=${selectionText(selection)}`;
-  const query = after === undefined ? '' : `?after=${formatZxid(after)}${select}`;
+  const backup = server.backup === undefined ? '' : `&backup=${server.backup}`;
+  const query = after === undefined ? '' : `?after=${formatZxid(after)}${select}${backup}`;
   const { headers, bytes } = await download(server, `txn_log${query}`);
   const [source, time] = [headers.get('history') ?? '', Number(headers.get('server_time') ?? NaN)];
   const reach = reaches.find((one) => one === headers.get('reach'));
@@ -130,8 +133,10 @@ export async function readLabels(server: Source, from: number): Promise<string> 
 }
 
 /** Starts a snapshot download. The caller must read the whole body or abort `server.signal`. Throws SourceFailed. */
-export async function openSnapshot(server: Source): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
-  const { headers, body } = await request(server, 'snapshot?streaming=true', Math.max(server.timeoutMs, snapshotMsMax));
+export async function openSnapshot(server: Source, gapAfter?: Zxid): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
+  // A server that confirms the gap waives its rate limit.
+  const after = gapAfter === undefined ? '' : `&after=${formatZxid(gapAfter)}`;
+  const { headers, body } = await request(server, `snapshot?streaming=true${after}`, Math.max(server.timeoutMs, snapshotMsMax));
   return { zxid: zxidIn(headers, server), body };
 }
 

@@ -17,6 +17,7 @@ interface PurgeFlags {
   readonly dataLogDir?: string;
   readonly keep: string;
   readonly dryRun?: boolean;
+  readonly setAside?: boolean;
 }
 
 const keepMin = 3;
@@ -27,6 +28,7 @@ export function registerPurge(program: Command, context: Context): void {
     .argument('<dataDir>', 'the dataDir of a server, which may be running')
     .option('--data-log-dir <dir>', 'the dataLogDir of the server, if it differs from dataDir')
     .option('--keep <n>', 'valid snapshots to keep, with the logs after them; at least 3', '3')
+    .option('--set-aside', 'delete the directories damaged-*, differing-* and discarded-* instead')
     .option('-n, --dry-run', 'list the files without deleting them')
     .description('delete old snapshots and logs; snapshots that cannot be read do not count as kept')
     .action(async (dataDir: string, flags: PurgeFlags, command: Command) => {
@@ -38,18 +40,22 @@ export function registerPurge(program: Command, context: Context): void {
       const dirs = { snapDir: path.join(dataDir, 'version-2'), logDir: path.join(dataLogDir ?? dataDir, 'version-2') };
       checkSameServer(dirs.snapDir, dirs.logDir);
       const purger = new Purger({ ...dirs, keep });
-      const files = await purger.plan();
-      if (files.length > 0)
+      const isAside = flags.setAside === true;
+      const files = await (isAside ? purger.planSetAside() : purger.plan());
+      const what = counted(files.length, isAside ? 'set-aside folder' : 'file');
+      if (files.length > 0 && isAside)
+        warn(context, `this may be the only copy of some writes: ${files.map((file) => path.basename(file)).join(', ')}`);
+      else if (files.length > 0)
         warn(context, `purge ignores history.retainHours: history and undo will reach back only ${keep} snapshots`);
       const wanted = flags.dryRun !== true && files.length > 0;
-      if (wanted && !(await confirmed(context, globals, `Delete ${counted(files.length, 'file')}`))) return;
-      if (wanted) await purger.run();
+      if (wanted && !(await confirmed(context, globals, `Delete ${what}`))) return;
+      if (wanted) await (isAside ? purger.removeSetAside(files) : purger.run());
       await report(context, globals.output, {
         value: files,
         rows: files.map((file) => ({ file })),
         text: () => lines(files),
       });
-      context.stderr.write(`${counted(files.length, 'file')} ${wanted ? 'deleted' : 'would be deleted'}\n`);
+      context.stderr.write(`${what} ${wanted ? 'deleted' : 'would be deleted'}\n`);
     });
   examples(command, 'purge /var/lib/zookeeper --dry-run', 'purge /var/lib/zookeeper --keep 5 -y');
 }

@@ -131,7 +131,8 @@ export async function runPrivileged(
     return refused(400, 'expected a snapshot as application/octet-stream');
   }
   // A separate limit keeps unprivileged readers from using up the operator's snapshots.
-  if (!limiter.allow(isReader ? 'snapshot of a reader' : call.name, performance.now())) {
+  const isAllowed = limiter.allow(isReader ? 'snapshot of a reader' : call.name, performance.now());
+  if (!isAllowed && !(verdict === 'granted' && (await followsGap(facts, call)))) {
     metrics.counter(`${call.name}_rate_limited_count`).add(1);
     return refused(429, 'Rate limit exceeded');
   }
@@ -184,6 +185,16 @@ function identify(facts: ServerStatus, call: Caller): Authorization | 'missing' 
   return verdict;
 }
 
+const isZxid = (text: string): boolean => /^0x[0-9a-f]{1,16}$/.test(text) && isSafeZxid(Number(text));
+
+/** True for the snapshot of a backup that ends at `after`, if the log lacks that transaction or the next. */
+async function followsGap(facts: ServerStatus, { name, query }: PrivilegedCall): Promise<boolean> {
+  const after = query['after'] ?? '';
+  if (name !== 'snapshot' || !isZxid(after)) return false;
+  const isLost = async (zxid: number): Promise<boolean> => (await facts.decidedLog(zxid))?.reach === 'lost';
+  return (await isLost(Number(after))) || isLost(Math.max(0, Number(after) - 1));
+}
+
 /** Responds once this server has stepped down, before the next leader is known. */
 async function handOver(facts: ServerStatus, limiter: RateLimiter): Promise<Outcome> {
   if (facts.mode() !== 'leader') return refused(409, 'this server is not the leader');
@@ -197,11 +208,11 @@ async function handOver(facts: ServerStatus, limiter: RateLimiter): Promise<Outc
 /** Requires an administrator, because the logs contain past data that the current ACLs do not cover. */
 async function txnLog(
   facts: ServerStatus,
-  { after, labels, select }: Partial<PrivilegedCall['query']>,
+  { after, labels, select, backup }: Partial<PrivilegedCall['query']>,
 ): Promise<Outcome> {
   const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
   if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
-  if (after !== undefined && !(/^0x[0-9a-f]{1,16}$/.test(after) && isSafeZxid(Number(after))))
+  if (after !== undefined && !isZxid(after))
     return refused(400, 'the parameter "after" must be a zxid, such as 0x1f');
   if (labels === 'true') {
     const bytes = Buffer.from(await facts.labels.textFrom(Number(after ?? 0)));
@@ -216,6 +227,7 @@ async function txnLog(
       503,
       'the committed log is unavailable: this server is not in sync with a quorum, or its files just changed',
     );
+  if (backup !== undefined && after !== undefined && log.reach === 'follows') facts.backupFetched?.(backup, Number(after));
   const headers = {
     history: log.history,
     reach: log.reach,

@@ -1,0 +1,44 @@
+// A member whose volume is full halts, waits, and recovers from its files as after a crash. It deletes nothing for that
+// but what any start would purge.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LoadedConfig } from '../config/load.ts';
+import type { Logger } from '../logging/logger.ts';
+import { measureVolumes } from '../storage/disk-usage.ts';
+import { dataDirs } from '../storage/restore.ts';
+import { purgeAsideCommand } from '../storage/retention.ts';
+
+const pollMs = 1000;
+/** Each attempt may cost the leader a snapshot. */
+const backoffMsMax = 60_000;
+
+export class RoomWait {
+  #backoffMs = pollMs;
+
+  /** Ends after the backoff, or once the free space has doubled. False if the server was told to stop. */
+  async wait({ config }: LoadedConfig, logger: Logger, stop?: AbortSignal): Promise<boolean> {
+    const free = async (): Promise<number[]> => {
+      const { snapVolume, logVolume = snapVolume } = await measureVolumes(dataDirs(config));
+      return [snapVolume.freeBytes, logVolume.freeBytes];
+    };
+    let isStopped = false;
+    const onSignal = (): void => void (isStopped = true);
+    const signals = stop === undefined ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
+    for (const signal of signals) process.on(signal, onSignal);
+    const before = await free();
+    logger.error(
+      { freeBytes: Math.min(...before), backoffMs: this.#backoffMs },
+      'the data volume is full, and this member waits for room: enlarge the volume, delete other files, or check any ' +
+        `set-aside data and run \`${purgeAsideCommand(config)}\``,
+    );
+    logger.flush();
+    for (let waited = 0; waited < this.#backoffMs && !isStopped; waited += pollMs) {
+      await sleep(pollMs);
+      if (stop?.aborted === true) onSignal();
+      if ((await free()).some((bytes, at) => bytes > 2 * before[at])) break;
+    }
+    for (const signal of signals) process.off(signal, onSignal);
+    this.#backoffMs = Math.min(backoffMsMax, 2 * this.#backoffMs);
+    return !isStopped;
+  }
+}
