@@ -76,8 +76,7 @@ test('five servers elect one leader, whatever the network does with their bytes'
   }
 });
 
-// A known defect: if the last vote arrives as FOLLOWING, `Poll` does not notice that the vote is unanimous.
-test.fails('none of five servers that start together waits for the finalize timeout', () => {
+test('none of five servers that start together waits for the finalize timeout', () => {
   for (let seed = 1; seed <= 20; seed++) expect(started(5, { seed, splitDelivery: 60 }).settle()).toBeLessThan(100);
 });
 

@@ -138,7 +138,7 @@ export interface EnsembleHost extends Host {
   writeConfig(op: DiskOp, which: 'next' | 'active', config: EnsembleConfig): void;
 }
 
-export type EpochFile = 'acceptedEpoch' | 'currentEpoch' | 'historyId';
+export type EpochFile = 'acceptedEpoch' | 'currentEpoch' | 'historyId' | 'onlyVoter';
 
 /** The limits by which a client can be throttled. */
 export type Limit = 'handshakes' | 'failures' | 'budget' | 'wait' | 'largeRequests';

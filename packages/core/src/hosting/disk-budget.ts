@@ -199,7 +199,10 @@ export class DiskBudget implements DiskMeter {
     this.#grownMax = plan?.stepBytes ?? Infinity;
     this.#leadMax = plan?.leadBytes ?? Infinity;
     const allowance = Math.min(this.#grownMax - this.#grown, this.#logRoom / 2);
-    this.#allowance = Math.min(Math.max(0, allowance), plan?.isShort === true || this.#allowance < 0 ? this.#allowance : Infinity);
+    this.#allowance = Math.min(
+      Math.max(0, allowance),
+      plan?.isShort === true || this.#allowance < 0 ? this.#allowance : Infinity,
+    );
   }
 
   #pace({ intervalBytes, tailBytes, hasRoomForSnapshot }: DiskPlan, { logs, snapshots }: DiskUsage): void {

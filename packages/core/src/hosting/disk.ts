@@ -6,7 +6,7 @@ import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
-import { copyMarks, copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
+import { copyMarks, copyOf, epochFiles } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
 import { cutKept, keepHistory } from '../log/kept-history.ts';
@@ -144,15 +144,30 @@ export class Disk {
     this.#log.roll();
   }
 
-  writeEpoch(op: DiskOp, file: EpochFile, value: number, done: Done<StoredFile>): void {
+  writeEpoch(op: DiskOp, file: EpochFile, value: number, done: Done): void {
     invariant(Number.isSafeInteger(value), 'an epoch file holds an integer', { file, value });
     this.#do(op, this.inTurn(this.#writeEpoch(file, encodeText(String(value)))), done);
   }
 
-  *#writeEpoch(file: EpochFile, content: Uint8Array): Steps<StoredFile> {
-    const stored = yield* this.#writeMetadata(file, content);
-    if (file !== historyIdFile) yield* this.#writeMetadata(copyOf(file), content);
-    return stored;
+  *#writeEpoch(file: EpochFile, content: Uint8Array): Steps {
+    if (file === 'acceptedEpoch') return yield* this.#overwrite([file, copyOf(file)], content);
+    if (file !== 'currentEpoch') return void (yield* this.#writeMetadata(file, content));
+    yield* this.#overwrite([file], content);
+    yield* this.#overwrite([copyOf(file)], content);
+  }
+
+  /** A failover waits for four epoch writes in a row. In place, each takes one fsync instead of two. */
+  *#overwrite(names: readonly string[], content: Uint8Array): Steps {
+    const isDone = yield* wait(
+      this.storage.overwrite(
+        names.map((name) => `${this.dirs.snapDir}/${name}`),
+        content,
+      ),
+    );
+    for (const name of names) {
+      if (isDone) this.#metadata.set(name, content);
+      else yield* this.#writeMetadata(name, content);
+    }
   }
 
   writeRoster(op: DiskOp, text: string, done: Done<StoredFile>): void {

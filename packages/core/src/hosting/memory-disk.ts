@@ -35,7 +35,9 @@ export class MemoryDisk implements PlainDisk {
     this.content.set(path, room.subarray(0, size));
   }
   truncate(path: string, size: number): void {
-    this.content.set(path, this.get(path).slice(0, size));
+    const bytes = new Uint8Array(size);
+    bytes.set(this.get(path).subarray(0, size));
+    this.content.set(path, bytes);
   }
   sync(path: string): void {
     this.get(path);

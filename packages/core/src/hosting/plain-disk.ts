@@ -5,7 +5,8 @@ import { ProtocolError } from '@corral/protocol';
 import type { Files } from '../log/files.ts';
 import { logEndBytes } from '../log/log-codec.ts';
 import { readSnapshotInto } from '../log/recovery.ts';
-import type { Task } from './steps.ts';
+import { run } from './steps.ts';
+import type { Steps, Task } from './steps.ts';
 import type { LogFile, NewFile, Storage } from './storage.ts';
 
 /** Every failure is thrown as an Error whose `code` is the errno name. Data is durable after `sync`, names after `syncDir`. */
@@ -131,11 +132,7 @@ export class PlainStorage implements Storage {
           if (header !== undefined) disk.write(path, 0, header);
           disk.write(path, position, joined(parts));
         }),
-      isInPlace: (size) =>
-        this.#change('cache', () => {
-          const dir = parent(path);
-          return disk.list(dir).includes(path.slice(dir.length + 1)) && disk.size(path) >= size;
-        }),
+      isInPlace: (size) => this.#change('cache', () => this.#sizeOf(path) >= size),
       read: (size) => [disk.read(path, 0, size)],
       finish: (size, header) =>
         this.#durably(path, () => {
@@ -173,6 +170,23 @@ export class PlainStorage implements Storage {
       disk.create(temporary);
       return file;
     });
+  }
+
+  overwrite(paths: readonly string[], bytes: Uint8Array): Task<boolean> {
+    return (done) => run(this.#overwrite(paths, bytes), done);
+  }
+
+  *#overwrite(paths: readonly string[], bytes: Uint8Array): Steps<boolean> {
+    if (!paths.every((path) => this.#sizeOf(path) === bytes.length)) return false;
+    yield this.#change('cache', () => paths.forEach((path) => this.#disk.write(path, 0, bytes)));
+    yield this.#change('disk', () => paths.forEach((path) => this.#disk.sync(path)));
+    return true;
+  }
+
+  /** -1 if there is no such file. */
+  #sizeOf(path: string): number {
+    const dir = parent(path);
+    return this.#disk.list(dir).includes(path.slice(dir.length + 1)) ? this.#disk.size(path) : -1;
   }
 
   remove(path: string): Task {

@@ -34,7 +34,13 @@ export function* obsoleteFiles(
 ): Steps<string[]> {
   const { snapshots, logs } = yield* filesIn(storage, dirs);
   const kept = yield* filesIn(storage, keptDirs(dirs));
-  const input = { snapshots: snapshots.map((file) => ({ ...file, valid: good.has(file.name) })), logs, keep, keepFrom, logsFrom };
+  const input = {
+    snapshots: snapshots.map((file) => ({ ...file, valid: good.has(file.name) })),
+    logs,
+    keep,
+    keepFrom,
+    logsFrom,
+  };
   return [...pathsOf(keptDirs(dirs), decideKeptPurge(input, kept)), ...pathsOf(dirs, decidePurge(input))];
 }
 

@@ -27,7 +27,8 @@ export class PendingSnapshot implements SnapshotSource {
   }
 
   next(how?: 'borrow'): Uint8Array | null {
-    if (this.abandonedFor !== undefined) throw new Error(`snapshot ${formatZxid(this.zxid)} abandoned: ${this.abandonedFor}`);
+    if (this.abandonedFor !== undefined)
+      throw new Error(`snapshot ${formatZxid(this.zxid)} abandoned: ${this.abandonedFor}`);
     if (!this.isCancelled) return this.#source.next(how);
     throw new SnapshotCancelled(this.zxid);
   }

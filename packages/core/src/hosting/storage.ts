@@ -20,6 +20,11 @@ export interface Storage {
   createLog(path: string, header: Uint8Array): Task<LogFile>;
   /** Creates a temporary file that `rename` will move to `path`. A path ending in `.gz` is compressed. */
   create(path: string): Task<NewFile>;
+  /**
+   * Durably overwrites files in place, all at once. `bytes` must fit a sector, which a disk writes whole or not at all.
+   * Does nothing, with the result false, unless each file has that size and no other name.
+   */
+  overwrite(paths: readonly string[], bytes: Uint8Array): Task<boolean>;
   remove(path: string): Task;
   /** Fsyncs a directory, which makes its entries durable. */
   syncDir(dir: string): Task;

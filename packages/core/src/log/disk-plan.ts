@@ -226,7 +226,12 @@ class Planner {
   #oldestRetained(since: number, logsFrom: number, bytesMax: number): number {
     // Snapshots from before the oldest log lead nowhere.
     const snapshots = reaching(this.#usage.snapshots, this.#usage.logs.at(0)?.zxid);
-    const young = snapshots.slice(Math.max(0, snapshots.findLastIndex(({ modified }) => modified <= since)));
+    const young = snapshots.slice(
+      Math.max(
+        0,
+        snapshots.findLastIndex(({ modified }) => modified <= since),
+      ),
+    );
     return young.find(({ zxid }) => this.#fits(zxid, logsFrom, bytesMax))?.zxid ?? Infinity;
   }
 }

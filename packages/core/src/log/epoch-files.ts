@@ -1,8 +1,9 @@
 // The epoch files in the snapshot directory. acceptedEpoch is the highest epoch that this server has accepted, and
 // currentEpoch that of the last leader that it synchronized with. Both are decimal text without a newline.
 //
-// Each has a copy, written after it and before the server acts on it. A file older than its copy was therefore lost or
-// rolled back. An older copy means a crash between the two writes, or that Apache has used the directory.
+// Each has a copy, written before the server acts on it. That of currentEpoch is written second, so a file older than it
+// was lost or rolled back. An older copy means a crash between the two writes, or that Apache has used the directory. Of
+// acceptedEpoch and its copy, the higher one counts.
 
 import { decodeText, encodeText, epochMax, epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -14,11 +15,15 @@ export type EpochFileName = 'acceptedEpoch' | 'currentEpoch';
 /** Name of the file with the history id, a random number that tells the data of different ensembles apart. */
 export const historyIdFile = 'historyId';
 
+/** Name of the file with the last epoch in which this server was the only voter; 0 once it has served with others. */
+const onlyVoterFile = 'onlyVoter';
+
 export const copyOf = (name: EpochFileName): string => `${name}.copy`;
 
 export const epochFiles: readonly string[] = [
   ...(['acceptedEpoch', 'currentEpoch'] as const).flatMap((name) => [name, copyOf(name)]),
   historyIdFile,
+  onlyVoterFile,
 ];
 
 /** Markers stored in currentEpoch.copy instead of a number. The next write of currentEpoch clears them. */
@@ -38,6 +43,7 @@ export interface EpochNumbers {
   readonly isLost: boolean;
   /** Id of the ensemble's transaction history. 0 if this server has no data, or no leader has sent the id. */
   readonly historyId: number;
+  readonly onlyVoter?: number;
   /** Log messages: one for each epoch file that was missing or stale. */
   readonly notes: readonly string[];
 }
@@ -119,7 +125,7 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
     loss === undefined ? [] : [`${dir}/${loss}: this server has no vote until a leader has synchronized it`];
 
   // Sync the epoch files first: a backup copy must not become durable before its original.
-  for (const name of files.list(dir)) if (epochFiles.includes(name)) files.sync(`${dir}/${name}`);
+  for (const name of files.list(dir)) if (epochFiles.includes(name)) confirm(files, `${dir}/${name}`);
   files.syncDir(dir);
   if (!isNew) {
     const isRecorded = found.mark === copyMarks.noVote || (acceptedFile !== undefined && currentFile === undefined);
@@ -134,7 +140,20 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
     writeEpochFile(files, dir, 'acceptedEpoch', accepted);
     writeEpochFile(files, dir, 'currentEpoch', current);
   }
-  return { accepted, current, isLost, notes, historyId: isEmpty ? 0 : readHistoryIdFile(files, dir) };
+  const onlyVoter = Number(/^\d{1,10}$/.exec(readText(files, dir, onlyVoterFile) ?? '')?.[0] ?? 0);
+  const historyId = isEmpty ? 0 : readHistoryIdFile(files, dir);
+  return { accepted, current, isLost, notes, historyId, ...(onlyVoter > 0 && { onlyVoter }) };
+}
+
+/** After a failed fsync, the cache shows what was written in place, but another fsync alone would not store it. */
+function confirm(files: Files, path: string): void {
+  try {
+    files.rewrite(path, 0, files.size(path));
+  } catch (error) {
+    // A file that this server cannot open for writing was never written in place.
+    if (!['EACCES', 'EPERM'].includes((error as { code?: string }).code ?? '')) throw error;
+  }
+  files.sync(path);
 }
 
 type Found = Readonly<Record<`${'accepted' | 'current'}${'File' | 'Copy'}`, number | undefined>> & {

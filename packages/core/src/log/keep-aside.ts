@@ -42,7 +42,10 @@ export function keepAside(files: Files, dirs: HistoryDirs, { name, isSuspect }: 
 export function keepTail(files: Files, dirs: HistoryDirs, name: string, zxid: number, offset = 0): void {
   const logs = logFilesIn(files.list(dirs.logDir)).map((log) => ({ ...log, dir: dirs.logDir }));
   const holding = logs.findLast((log) => log.zxid <= zxid);
-  save(files, dirs, name, [...(holding ? tailOf(files, holding, offset) : []), ...logs.filter((log) => log.zxid > zxid)]);
+  save(files, dirs, name, [
+    ...(holding ? tailOf(files, holding, offset) : []),
+    ...logs.filter((log) => log.zxid > zxid),
+  ]);
 }
 
 function tailOf(files: Files, log: Saved, offset: number): Saved[] {
@@ -77,7 +80,12 @@ function save(files: Files, dirs: HistoryDirs, wanted: string, saved: readonly S
  * Creates the subdirectory `wanted` in snapDir and logDir, and returns its name. That has a numeric suffix if the
  * directory holds other snapshots or logs than `saved`, so a retry reuses it.
  */
-export function directoriesAside(files: Files, dirs: HistoryDirs, wanted: string, saved: readonly Saved[] = []): string {
+export function directoriesAside(
+  files: Files,
+  dirs: HistoryDirs,
+  wanted: string,
+  saved: readonly Saved[] = [],
+): string {
   const parents = [...new Set([dirs.snapDir, dirs.logDir])];
   const isFree = (dir: string): boolean =>
     [...snapshotsIn(files.list(dir)), ...logFilesIn(files.list(dir))].every(({ name }) =>

@@ -47,7 +47,8 @@ export function keepHistory(files: Files, dirs: HistoryDirs, zxid: number, share
     for (const { name } of logs) link(`${dirs.logDir}/${name}`, kept.logDir, name);
     if (last === undefined) return;
     const partial = `${kept.logDir}/${partialFile}`;
-    if (link(`${dirs.logDir}/${last.name}`, kept.logDir, partialFile) && cutAfter(files, partial, upTo)) files.rename(partial, `${kept.logDir}/${last.name}`);
+    if (link(`${dirs.logDir}/${last.name}`, kept.logDir, partialFile) && cutAfter(files, partial, upTo))
+      files.rename(partial, `${kept.logDir}/${last.name}`);
   });
   discard(files, kept.logDir, partialFile);
 }

@@ -30,7 +30,13 @@ export interface PurgeDecision {
  * Keeps the newest `keep` valid snapshots and every log that leads from the oldest of them to the present. A snapshot that
  * does not verify never counts, and with too few that do, nothing is deleted.
  */
-export function decidePurge({ snapshots, logs, keep, keepFrom = Infinity, logsFrom = Infinity }: PurgeInput): PurgeDecision {
+export function decidePurge({
+  snapshots,
+  logs,
+  keep,
+  keepFrom = Infinity,
+  logsFrom = Infinity,
+}: PurgeInput): PurgeDecision {
   const valid = snapshots.filter((snapshot) => snapshot.valid);
   const oldestKept = valid.at(-Math.max(1, keep));
   if (oldestKept === undefined) return { snapshots: [], logs: [] };
@@ -50,7 +56,9 @@ export function decideKeptPurge(
   const zxids = [...new Set([...snapshots, ...kept.snapshots].map(({ zxid }) => zxid))].sort((a, b) => a - b);
   if (snapshots.length === 0) return { snapshots: [], logs: [] };
   const first = Math.min(zxids.at(-keep) ?? zxids[0], keepFrom);
-  const starts = [...logs, ...kept.logs].map(({ zxid }) => zxid).filter((zxid) => zxid <= Math.min(first + 1, logsFrom));
+  const starts = [...logs, ...kept.logs]
+    .map(({ zxid }) => zxid)
+    .filter((zxid) => zxid <= Math.min(first + 1, logsFrom));
   const firstLog = Math.min(first, logsFrom) === snapshots.at(-1)!.zxid ? Infinity : Math.max(...starts);
   return {
     snapshots: kept.snapshots.filter(({ zxid }) => zxid < first).map(({ name }) => name),

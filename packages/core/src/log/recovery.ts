@@ -124,7 +124,8 @@ class Recovery<T extends RecoveryTarget> {
     const lost = missingLogs(this.#files, this.#options, from, present).at(0);
     const missingFile =
       newer && unproven.has(newer.zxid) ? `${snapDir}/${newer.name}` : lost && `${logDir}/${lost.name}`;
-    if (missingFile !== undefined && this.#options.needsAllFiles === true) throw this.#damage(faults.missing(missingFile));
+    if (missingFile !== undefined && this.#options.needsAllFiles === true)
+      throw this.#damage(faults.missing(missingFile));
     this.#retireCoveredLogs(logs, loaded);
     if (this.#options.readOnly !== true) this.#repairs.settle(missingFile === undefined);
     return {

@@ -18,6 +18,9 @@ function looksLikeTtl(owner: bigint): boolean {
   return bits >> 56n === 0xffn || bits >> 40n === 0x800000n;
 }
 
+/** Each replayed entry has a buffer of its own, which takes more memory than a small transaction. */
+const replayedEntriesMax = 50_000;
+
 export class RestoredState extends State implements RecoveryTarget {
   /** Logged digests that did not match the replayed tree. Each means a bug in this server or the leader. */
   digestMismatches = 0;
@@ -41,7 +44,7 @@ export class RestoredState extends State implements RecoveryTarget {
   constructor(options: StateOptions, entriesKept = 0) {
     super(options);
     this.#loading = options.loading;
-    this.#entriesKept = entriesKept;
+    this.#entriesKept = Math.min(entriesKept, replayedEntriesMax);
     this.#bytesKept = options.inFlightBytesMax ?? Infinity;
   }
 

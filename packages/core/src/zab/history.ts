@@ -6,6 +6,7 @@ import type { Zxid } from '@corral/protocol';
 import type { Entry } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import { follows, isEpochStart } from '../base/continuity.ts';
+import { EntryRing } from './entry-ring.ts';
 
 export { follows, isEpochStart };
 
@@ -17,7 +18,6 @@ export interface HistoryLimits {
 }
 
 const epochEndsMax = 64;
-const compactAt = 1024;
 const backoffMinMs = 1000;
 const backoffMaxMs = 30_000;
 /** The backoff resets after this time without a snapshot request. */
@@ -46,11 +46,9 @@ export class Replacement {
 
 export class History {
   readonly #limits: HistoryLimits;
-  #entries: (Entry | undefined)[] = [];
-  #first = 0;
+  #entries = new EntryRing();
   /** The last zxids of the most recent finished epochs, including evicted ones. */
   #epochEnds: Zxid[] = [];
-  #bytes = 0;
   /** The zxid before the oldest entry. Always `base <= last`. */
   base: Zxid;
   /** Zxid of the newest entry, or `base` if there is none. It may not be durable yet. */
@@ -64,17 +62,22 @@ export class History {
   }
 
   get length(): number {
-    return this.#entries.length - this.#first;
+    return this.#entries.length;
   }
 
   /** Size of all entries. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#entries.bytes;
   }
 
   /** Entry number `index`, counted from the oldest that is kept. */
   at(index: number): Entry | undefined {
-    return index < 0 ? undefined : this.#entries[this.#first + index];
+    return this.#entries.at(index);
+  }
+
+  /** The zxid of an entry that exists. */
+  zxidAt(index: number): Zxid {
+    return this.#entries.zxidAt(index);
   }
 
   /** Highest zxid known to be committed. It survives a reload of the history. */
@@ -108,7 +111,6 @@ export class History {
     });
     if (zxid !== this.last + 1) this.#epochEnds = [...this.#epochEnds, this.last].slice(-epochEndsMax);
     this.#entries.push(entry);
-    this.#bytes += entry.payload.length;
     this.last = zxid;
   }
 
@@ -117,10 +119,10 @@ export class History {
     let low = 0;
     let high = this.length;
     // Zxids increase by at least one, so a recent one is near the end.
-    if (high > 0) low = Math.min(high, Math.max(0, high - (this.#entries[this.#first + high - 1]!.zxid - zxid))) | 0;
+    if (high > 0) low = Math.min(high, Math.max(0, high - (this.last - zxid))) | 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#entries[this.#first + middle]!.zxid <= zxid) low = middle + 1;
+      if (this.zxidAt(middle) <= zxid) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -153,18 +155,15 @@ export class History {
     });
     this.#epochEnds = this.#epochEnds.filter((end) => end < zxid);
     const kept = this.indexAfter(zxid);
-    for (let i = kept; i < this.length; i++) this.#bytes -= this.at(i)!.payload.length;
-    this.#entries.length = this.#first + kept;
+    while (this.length > kept) this.#entries.dropNewest();
     this.last = this.at(kept - 1)?.zxid ?? this.base;
-    invariant(this.length > 0 || this.#bytes === 0, 'an empty history has no bytes');
+    invariant(this.length > 0 || this.bytes === 0, 'an empty history has no bytes');
   }
 
   /** Empties the history after a snapshot at `base`. */
   reset(base: Zxid): void {
-    this.#entries = [];
+    this.#entries = new EntryRing();
     this.#epochEnds = [];
-    this.#first = 0;
-    this.#bytes = 0;
     if (base < this.#committed) this.#committed = this.#committedTxn;
     this.base = this.last = base;
   }
@@ -172,17 +171,13 @@ export class History {
   /** Evicts the oldest committed entries while over the count or byte limit, but none after zxid `needed`. */
   trim(needed: Zxid): void {
     const { entries, bytes } = this.#limits;
-    for (let oldest = this.at(0); oldest !== undefined; oldest = this.at(0)) {
-      if (this.length <= entries && this.#bytes <= bytes) break;
-      if (oldest.zxid > needed || oldest.zxid > this.committed) break;
-      this.base = oldest.zxid;
-      this.#bytes -= oldest.payload.length;
-      this.#entries[this.#first++] = undefined; // or its segment would stay in memory until the next compaction
-      invariant(this.#bytes >= 0, 'the byte count of the in-memory history is never negative');
+    while (this.length > entries || this.bytes > bytes) {
+      const oldest = this.zxidAt(0);
+      if (oldest > needed || oldest > this.committed) break;
+      this.base = oldest;
+      this.#entries.dropOldest();
+      invariant(this.bytes >= 0, 'the byte count of the in-memory history is never negative');
     }
-    if (this.#first < compactAt || this.#first * 2 < this.#entries.length) return;
-    this.#entries = this.#entries.slice(this.#first);
-    this.#first = 0;
   }
 }
 

@@ -3,7 +3,7 @@
 
 import { epochOf, formatZxid, zxidHex, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
-import type { Aside, DiskOp, EnsembleHost, Entry, EpochFile } from '../contract/effects.ts';
+import type { Aside, DiskOp, EnsembleHost, Entry } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import type { Divergence } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
@@ -107,7 +107,7 @@ export class ZabDisk {
   }
 
   /** Writes an epoch file. Once it is durable, `record` always runs; `then` runs only if the role is unchanged. */
-  writeEpoch(file: EpochFile, value: number, then: () => void, record: () => void = nothing): void {
+  writeEpoch(file: keyof typeof keys, value: number, then: () => void, record: () => void = nothing): void {
     const { accepted, current } = this.#local.epochs;
     if (file === 'acceptedEpoch') invariant(value > accepted, 'acceptedEpoch only increases', { value, accepted });
     if (file === 'currentEpoch')
@@ -127,6 +127,15 @@ export class ZabDisk {
   /** Makes the next start wait for a vote. A server without a snapshot does so anyway. */
   markNoVote(): void {
     if (!this.#needsSnapshot) this.#parts.host.markNoVote(this.#ops.start(nothing));
+  }
+
+  /** Records whether this server is the only voter, before any later transaction is logged. */
+  recordVoters(): void {
+    const { epochs, quorums, options } = this.#local;
+    const epoch = quorums.voters.every((sid) => sid === options.sid) ? epochs.current : 0;
+    if (epoch === (epochs.onlyVoter ?? 0)) return;
+    epochs.onlyVoter = epoch;
+    this.#parts.host.writeEpoch(this.#ops.start(nothing), 'onlyVoter', epoch);
   }
 
   writeRoster(text: string): void {

@@ -75,6 +75,7 @@ export class ZabNode implements RoleOwner {
     this.#app = app;
     this.#roles = roles;
     this.configuration = new Configuration(options, (which, config) => {
+      if (this.isServing) this.disk.recordVoters();
       this.disk.writeConfig(which, config);
       this.#elector.mesh.configured(this.local.now);
     });
@@ -195,6 +196,7 @@ export class ZabNode implements RoleOwner {
   established(state: Role['kind'], epoch: Epoch): void {
     invariant(this.#role?.kind === state && !this.#isReadOnly, 'only the current role is established');
     this.local.established(state, epoch);
+    this.disk.recordVoters();
     this.election.established(epoch);
     this.#backoff.clear();
     this.local.note('info', `${state}: established, clients are served`, { epoch, leader: this.leaderSid ?? -1 });

@@ -42,6 +42,8 @@ export interface Epochs {
   current: number;
   /** The id that tells this ensemble's history from unrelated ones; negative until committed (history-identity.ts). */
   historyId?: number;
+  /** The last epoch in which this server was the only voter, unless it has served with others since. */
+  onlyVoter?: number;
 }
 
 /** A snapshot that is arriving as a stream. */
@@ -151,7 +153,7 @@ export interface Application {
   follow(leader: LeaderAccess, sid: number, epoch: Epoch): void;
   serveReadOnly(): void;
   /** Holds new requests, finishes those in flight, and then starts a new epoch. */
-  beginHandOver(reason: string): void;
+  beginHandOver(reason: string, next?: 'self' | 'another'): void;
   readonly isHandingOver: boolean;
   /** On a learner: stops forwarding requests, for a handover. */
   hold(): void;

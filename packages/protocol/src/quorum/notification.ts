@@ -137,6 +137,8 @@ export interface HistorySummary {
   readonly currentEpoch: number;
   /** The sender has no vote, and asks for the receiver's summary. */
   readonly isWaiting: boolean;
+  /** The sender was the only voter when it logged its last transaction. One more byte, which older releases ignore. */
+  readonly wasOnlyVoter?: boolean;
 }
 
 /** "CRH1" */
@@ -180,7 +182,7 @@ export function readNotification(message: Uint8Array): Notification {
   const notification = { state, leader, zxid, round, peerEpoch, version, config };
   if (state !== 'looking' || r.remaining < summaryBytes || r.int() !== summaryMark) return notification;
   const summary = { zxid: readZxid(r), digest: r.int(), currentEpoch: r.int(), isWaiting: r.bool() };
-  return { ...notification, summary };
+  return { ...notification, summary: r.remaining > 0 && r.bool() ? { ...summary, wasOnlyVoter: true } : summary };
 }
 
 /** Appends a notification as a frame, length included, in the form that every server since 3.5 understands. */
@@ -202,6 +204,7 @@ export function writeNotification(
     out.int(ballot.summary.digest);
     out.int(ballot.summary.currentEpoch);
     out.bool(ballot.summary.isWaiting);
+    if (ballot.summary.wasOnlyVoter === true) out.bool(true);
   }
   out.endFrame(frame);
 }

@@ -6,7 +6,15 @@ import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { extendKept, keptDirs, logFileHeader, logFileName, planDisk, snapshotFileName } from '@corral/core';
+import {
+  extendKept,
+  keptDirs,
+  logEndBytes,
+  logFileHeader,
+  logFileName,
+  planDisk,
+  snapshotFileName,
+} from '@corral/core';
 import type { MeasuredFile } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -126,6 +134,7 @@ export class Transfer {
           bytes += page.bytes.length;
           page = last < to && bytes < room ? await this.#logPage(last, to, 'plain') : undefined;
         }
+        await appendFile(temporary, new Uint8Array(logEndBytes));
       });
     }
     return true;

@@ -63,9 +63,9 @@ export const ensembleSettings = {
     property(
       'commitLogCount',
       integer({ min: 500, raisedToMin: true, unit: 'transactions' }),
-      20_000,
-      'Committed transactions kept in memory (at most 32 MB) for DIFF sync. A learner that lags further ' +
-        'receives a snapshot. Differs from Apache, where it is 500.',
+      2 ** 31 - 1,
+      'Committed transactions kept in memory for DIFF sync. By default only their size counts, at most 32 MB. A ' +
+        'learner that lags further receives a snapshot. Differs from Apache, where it is 500.',
     ),
   ),
   forceSnapshotSync: ensemble(

@@ -46,7 +46,12 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
 }
 
 /** Each run loads the configuration, because a reconfiguration may have rewritten it. */
-async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, room: RoomWait, stop?: AbortSignal): Promise<Outcome> {
+async function runOnce(
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+  room: RoomWait,
+  stop?: AbortSignal,
+): Promise<Outcome> {
   let loaded: LoadedConfig;
   try {
     loaded = loadConfig({ argv, env, cwd: currentDirectory() });
@@ -64,7 +69,12 @@ async function runOnce(argv: readonly string[], env: NodeJS.ProcessEnv, room: Ro
   return (await room.wait(loaded, logger, stop)) ? 'restart' : exitCodes.ok;
 }
 
-async function startAndServe(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv, stop?: AbortSignal): Promise<Outcome | 'full'> {
+async function startAndServe(
+  loaded: LoadedConfig,
+  logger: Logger,
+  env: NodeJS.ProcessEnv,
+  stop?: AbortSignal,
+): Promise<Outcome | 'full'> {
   const started = await start(loaded, logger, env);
   if (typeof started !== 'object') return started;
   // Report readiness to systemd without waiting for a quorum, or the first member to start would never be ready.

@@ -18,7 +18,7 @@ export interface QuotaUsage {
 export interface MetricsSource {
   readonly metrics: Metrics;
   /** The latest measurement of the data directories. */
-  readonly disk?: { readonly usage: DiskUsage };
+  readonly disk?: { readonly usage: DiskUsage; readonly backups: { readonly zxids: readonly number[] } };
   readonly security: { daysLeft(): number | undefined };
   /** The current settings, including changes made at runtime. */
   readonly config: Config;

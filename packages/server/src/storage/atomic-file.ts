@@ -118,4 +118,4 @@ export class AtomicFile implements NewFile {
 }
 
 /** Yarn's Plug'n'Play replaces FileHandle with a class whose `sync` throws. */
-const syncFile = ({ fd }: FileHandle): Promise<void> => promisify(fsync)(fd);
+export const syncFile = ({ fd }: FileHandle): Promise<void> => promisify(fsync)(fd);

@@ -141,7 +141,8 @@ export class Autopurge {
     if (event.kind === 'failed')
       return logger.error({ error: String(event.error) }, 'old snapshots and logs could not be deleted');
     const files = event.removed.length;
-    if (files > 0 && event.plan?.isShort === true) return logger.warn({ files }, 'disk space is low: old snapshots and logs deleted');
+    if (files > 0 && event.plan?.isShort === true)
+      return logger.warn({ files }, 'disk space is low: old snapshots and logs deleted');
     if (files > 0) return logger.info({ files }, 'old snapshots and logs deleted');
     this.#purgeLabels(event.plan?.logsFrom);
     this.#reportAsides();

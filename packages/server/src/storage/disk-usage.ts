@@ -124,7 +124,9 @@ async function filesIn(dir: string): Promise<Stats[]> {
 /** The directory for damaged files: that of an attempt which moved none, or a new one. */
 export function damagedName({ snapDir, logDir }: HistoryDirs): string {
   const last = readdirSync(snapDir, { withFileTypes: true })
-    .flatMap((one) => (one.isDirectory() && one.name.startsWith('damaged-') && asideName.test(one.name) ? one.name : []))
+    .flatMap((one) =>
+      one.isDirectory() && one.name.startsWith('damaged-') && asideName.test(one.name) ? one.name : [],
+    )
     .sort()
     .at(-1);
   const names = [snapDir, logDir].flatMap((dir) => (last === undefined ? [] : new NodeFiles().list(join(dir, last))));

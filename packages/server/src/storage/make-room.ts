@@ -28,8 +28,10 @@ export async function makeRoom(settings: LiveSettings, options: ReplicaOptions, 
   removeLeftovers(dirs, logger);
   removeLeftovers(keptDirs(dirs), logger);
   let usage = await measureDisk(dirs);
-  const planFor = (treeBytes: number): DiskPlan => planDisk(usage, { ...diskPolicy(settings, usage), makesRoom: true }, treeBytes, Date.now());
-  const state = isPurging(settings) && isFull(usage, planFor(Infinity)) ? intactState(settings, options, logger) : undefined;
+  const planFor = (treeBytes: number): DiskPlan =>
+    planDisk(usage, { ...diskPolicy(settings, usage), makesRoom: true }, treeBytes, Date.now());
+  const state =
+    isPurging(settings) && isFull(usage, planFor(Infinity)) ? intactState(settings, options, logger) : undefined;
   if (state === undefined) return usage;
   const treeBytes = snapshotBytesOf(state);
   if (!isFull(usage, planFor(treeBytes))) return usage;

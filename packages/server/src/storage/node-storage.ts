@@ -1,11 +1,11 @@
 // The core's `Storage` on node:fs. While the server is serving, I/O runs on the thread pool.
 
-import { readdir, stat, unlink } from 'node:fs/promises';
+import { open, readdir, stat, unlink } from 'node:fs/promises';
 import { dirname, normalize } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { LogFile, NewFile, Storage, Task } from '@corral/core';
 import { syncDirectory } from '../platform/index.ts';
-import { AtomicFile } from './atomic-file.ts';
+import { AtomicFile, syncFile } from './atomic-file.ts';
 import type { Runner } from './atomic-file.ts';
 import { NodeLogFile } from './log-file.ts';
 import { LoopStalls } from './loop-stalls.ts';
@@ -110,6 +110,24 @@ export class NodeStorage implements Storage {
   /** Recreates a deleted data directory (deleted-files.ts). Halting instead would lose the data that is only in memory. */
   async #ensureDirectory(path: string): Promise<void> {
     if ((await statOf(dirname(path)))?.isDirectory() !== true) this.files.makeDir(dirname(path));
+  }
+
+  overwrite(paths: readonly string[], bytes: Uint8Array): Task<boolean> {
+    return task(async () => {
+      const handles = await Promise.all(paths.map((path) => open(path, 'r+').catch(() => undefined)));
+      const opened = handles.filter((handle) => handle !== undefined);
+      try {
+        const found = await Promise.all(opened.map((handle) => handle.stat()));
+        // Another name may belong to a backup, which must not change.
+        if (found.filter(({ size, nlink }) => size === bytes.length && nlink === 1).length < paths.length) return false;
+        for (const handle of opened) await handle.writeFile(bytes);
+        for (const sync of await Promise.allSettled(opened.map(syncFile)))
+          if (sync.status === 'rejected') throw sync.reason;
+        return true;
+      } finally {
+        for (const handle of opened) await handle.close();
+      }
+    });
   }
 
   remove(path: string): Task {

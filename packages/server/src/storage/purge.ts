@@ -47,7 +47,8 @@ export class Purger {
 
   /** Deletes these directories of `planSetAside`, with their logs. One that has appeared since then stays. */
   async removeSetAside(planned: readonly string[]): Promise<void> {
-    for (const dir of await this.planSetAside()) if (planned.includes(dir)) await removeAside(this.#dirs, basename(dir));
+    for (const dir of await this.planSetAside())
+      if (planned.includes(dir)) await removeAside(this.#dirs, basename(dir));
   }
 }
 

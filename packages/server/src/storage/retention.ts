@@ -50,7 +50,11 @@ export const purgeAsideCommand = (config: Pick<Config, 'dataDir' | 'dataLogDir'>
   `corral purge ${dirArguments(config)} --set-aside`;
 
 /** `backups`: the zxids from which backups will continue. */
-export function diskPolicy(settings: LiveSettings, { snapVolume, logVolume = snapVolume }: Volumes, backups: readonly number[] = []): DiskPolicy {
+export function diskPolicy(
+  settings: LiveSettings,
+  { snapVolume, logVolume = snapVolume }: Volumes,
+  backups: readonly number[] = [],
+): DiskPolicy {
   const { historyRetainHours, historyMaxSizeMb, snapRetainCount } = settings.config;
   const isCountGiven = settings.isGiven('snapRetainCount');
   // With only autopurge.* given, the server behaves as ZooKeeper does until the volume is in danger.

@@ -22,6 +22,11 @@ export class SimStorage extends PlainStorage {
     this.#delays = delays;
   }
 
+  override overwrite(paths: readonly string[], bytes: Uint8Array): Task<boolean> {
+    if (paths[0].endsWith('/acceptedEpoch')) this.#delays.epochWriteBegins();
+    return super.overwrite(paths, bytes);
+  }
+
   override create(path: string): Task<NewFile> {
     if (path.includes('/acceptedEpoch')) this.#delays.epochWriteBegins();
     const [create, ms] = [super.create(path), this.snapshotDelayMs];

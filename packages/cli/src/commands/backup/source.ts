@@ -133,10 +133,17 @@ export async function readLabels(server: Source, from: number): Promise<string> 
 }
 
 /** Starts a snapshot download. The caller must read the whole body or abort `server.signal`. Throws SourceFailed. */
-export async function openSnapshot(server: Source, gapAfter?: Zxid): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
+export async function openSnapshot(
+  server: Source,
+  gapAfter?: Zxid,
+): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
   // A server that confirms the gap waives its rate limit.
   const after = gapAfter === undefined ? '' : `&after=${formatZxid(gapAfter)}`;
-  const { headers, body } = await request(server, `snapshot?streaming=true${after}`, Math.max(server.timeoutMs, snapshotMsMax));
+  const { headers, body } = await request(
+    server,
+    `snapshot?streaming=true${after}`,
+    Math.max(server.timeoutMs, snapshotMsMax),
+  );
   return { zxid: zxidIn(headers, server), body };
 }
 

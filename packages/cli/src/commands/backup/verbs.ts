@@ -21,6 +21,7 @@ import type { RestoreOptions } from './restore.ts';
 import { ship } from './ship.ts';
 import { checkHeader } from './source.ts';
 import type { Store } from './store.ts';
+import { hashOf } from './objects.ts';
 
 export interface Call {
   readonly location: string;
@@ -53,7 +54,14 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
   const authorization = checkHeader(await readerAuthorization(globals, endpoints));
   const signal = context.interrupted();
   const store = await openStore(location, context.env, { create: true, signal });
-  const servers = endpoints.map((endpoint) => ({ endpoint, authorization, timeoutMs: globals.timeout, signal }));
+  const backup = hashOf(location, 16);
+  const servers = endpoints.map((endpoint) => ({
+    endpoint,
+    authorization,
+    timeoutMs: globals.timeout,
+    signal,
+    backup,
+  }));
   const notify = notifier(context);
   const shipping = { store, servers, snapshotEveryMs: flags.snapshotEvery, notify };
   let prunedAt = -Infinity;

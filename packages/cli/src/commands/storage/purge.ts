@@ -44,7 +44,10 @@ export function registerPurge(program: Command, context: Context): void {
       const files = await (isAside ? purger.planSetAside() : purger.plan());
       const what = counted(files.length, isAside ? 'set-aside folder' : 'file');
       if (files.length > 0 && isAside)
-        warn(context, `this may be the only copy of some writes: ${files.map((file) => path.basename(file)).join(', ')}`);
+        warn(
+          context,
+          `this may be the only copy of some writes: ${files.map((file) => path.basename(file)).join(', ')}`,
+        );
       else if (files.length > 0)
         warn(context, `purge ignores history.retainHours: history and undo will reach back only ${keep} snapshots`);
       const wanted = flags.dryRun !== true && files.length > 0;

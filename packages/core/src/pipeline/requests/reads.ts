@@ -111,7 +111,8 @@ export function hasRoomForWatches({ ctx, connection }: Request, factor: number):
   const { watches, options, stats } = ctx;
   const totalMax = factor * (options.watchTotalBytesMax || Infinity);
   if (watches.bytes >= totalMax) watches.sweep(swept.atLimit);
-  if (watches.bytes < totalMax && watches.bytesOf(connection.id) < factor * (options.watchBytesMax || Infinity)) return true;
+  if (watches.bytes < totalMax && watches.bytesOf(connection.id) < factor * (options.watchBytesMax || Infinity))
+    return true;
   stats.watchesRefused++;
   return false;
 }

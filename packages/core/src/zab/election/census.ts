@@ -4,6 +4,8 @@
 // A waiting server appends a summary of its history to its notifications, and its peers reply with theirs. Each server
 // concludes independently: a summary was sent after this server started, so it covers all that this server ever
 // acknowledged. For later transactions, this server is just a lagging voter.
+//
+// A server that was the only voter has every committed transaction. If it says so, empty voters have lost nothing.
 
 import { epochOf, zxidZero } from '@corral/protocol';
 import type { HistorySummary, Notification } from '@corral/protocol';
@@ -37,7 +39,9 @@ export class Census {
 
   /** The summary for a LOOKING notification to `sid`, if either server waits for one. */
   summaryFor(sid: number): HistorySummary | undefined {
-    return this.#isWaiting || this.#summaries.get(sid)?.isWaiting === true ? this.#own : undefined;
+    return this.#isWaiting || this.#wasOnlyVoter || this.#summaries.get(sid)?.isWaiting === true
+      ? this.#own
+      : undefined;
   }
 
   /** True if this server waits for all voters to have its history, and they do. */
@@ -47,18 +51,29 @@ export class Census {
     const others = [...quorums.voters, ...this.#initialVoters].filter((sid) => sid !== options.sid);
     const all = [this.#own, ...others.map((sid) => this.#summaries.get(sid))];
     if (!all.every((summary) => summary !== undefined)) return false;
+    const isGrowing = all.some(({ wasOnlyVoter }) => wasOnlyVoter === true);
     // A lost acceptedEpoch could let this server start an epoch below one that another voter has entered.
-    if (all.some(({ currentEpoch }) => currentEpoch > epochs.accepted)) return false;
+    if (all.some(({ currentEpoch, wasOnlyVoter }) => currentEpoch > epochs.accepted && wasOnlyVoter !== true))
+      return false;
     // If the very first synchronization was interrupted, the servers that it did not reach have lost nothing.
-    const isFirst = all.every(({ zxid }) => epochOf(zxid) === 0);
+    const isFirst = isGrowing || all.every(({ zxid }) => epochOf(zxid) === 0);
     const compared = isFirst ? all.filter(({ zxid, currentEpoch }) => zxid !== zxidZero || currentEpoch > 0) : all;
     return compared.every(({ zxid, digest }) => zxid === compared[0].zxid && digest === compared[0].digest);
   }
 
-  /** A server that has never accepted an epoch and has no data is left to new-ensemble.ts. */
+  /** A server that has never accepted an epoch and has no data is left to new-ensemble.ts, unless one voter grows. */
   get #isWaiting(): boolean {
     const { vote, epochs, history } = this.#local;
-    return vote.awaits('sameHistory') && (epochs.accepted > 0 || history.last !== zxidZero);
+    if (!vote.awaits('sameHistory')) return false;
+    return (
+      epochs.accepted > 0 || history.last !== zxidZero || [...this.#summaries.values()].some((one) => one.wasOnlyVoter)
+    );
+  }
+
+  /** Other software does not update the record, so it covers no transaction of a later epoch. */
+  get #wasOnlyVoter(): boolean {
+    const { vote, epochs, history } = this.#local;
+    return vote.isHeld && (epochs.onlyVoter ?? 0) >= Math.max(1, epochOf(history.last));
   }
 
   /** Undefined unless the history is intact, and the tree shows all of it. */
@@ -68,6 +83,12 @@ export class Census {
     const hasLostFiles = !vote.isHeld && history.last === zxidZero && epochs.current > 0;
     if (hasLostFiles || this.#tree.applied !== history.last) return undefined;
     const digest = history.last === zxidZero ? 0 : this.#tree.digest;
-    return { zxid: history.last, digest, currentEpoch: epochs.current, isWaiting: this.#isWaiting };
+    return {
+      zxid: history.last,
+      digest,
+      currentEpoch: epochs.current,
+      isWaiting: this.#isWaiting,
+      wasOnlyVoter: this.#wasOnlyVoter,
+    };
   }
 }

@@ -126,8 +126,12 @@ export class Elector {
 
   #acceptSameHistory(): void {
     const { vote, history } = this.#local;
-    const what = `all voters have the same history, up to ${formatZxid(history.last)}: this server votes again`;
-    this.#local.note('warn', what);
+    if (!this.#local.hasData) this.#local.note('info', 'this server is new to the ensemble, and votes without data');
+    else
+      this.#local.note(
+        'warn',
+        `all voters have the same history, up to ${formatZxid(history.last)}: this server votes again`,
+      );
     vote.restore('sameHistory');
   }
 

@@ -156,7 +156,7 @@ export class Poll {
       if (this.#received.isLed(vote, this.#ownVoteEquals(vote), mayLead)) return this.#join(vote);
     }
     this.#outOfElection.add(from, vote);
-    if (!this.#outOfElection.isLed(vote, this.#completesQuorum(vote), mayLead)) return;
+    if (!this.#outOfElection.isLed(vote, this.#completesQuorum(vote), mayLead)) return this.#check(now);
     if (vote.round >= 0 && validator.isPlausible(from, vote.round, this.round)) this.round = vote.round;
     this.#join(vote);
   }

@@ -208,10 +208,10 @@ export class Broadcast implements Ordering {
     const { hasObservers } = this.#streams;
     const pending = this.#pending.proposed?.zxid;
     for (let i = history.indexAfter(from); i < history.length; i++) {
-      const entry = history.at(i)!;
-      if (entry.zxid > to) break;
-      if (entry.zxid === pending) continue; // sent as COMMITANDACTIVATE
-      this.#streams.commit(entry, hasObservers);
+      const zxid = history.zxidAt(i);
+      if (zxid > to) break;
+      if (zxid === pending) continue; // sent as COMMITANDACTIVATE
+      this.#streams.commit(zxid, hasObservers ? history.at(i)!.payload : undefined);
     }
     history.commit(to);
     this.#hasCommitted = true;

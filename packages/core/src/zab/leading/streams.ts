@@ -11,7 +11,6 @@ import {
   writePacket,
 } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { Entry } from '../../contract/effects.ts';
 import type { ZabDisk } from '../zab-disk.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
@@ -39,9 +38,10 @@ export class Streams {
   }
 
   /** Writes COMMIT for followers and INFORM for observers. The caller computes `hasObservers` once per batch. */
-  commit({ zxid, payload }: Entry, hasObservers: boolean): void {
+  /** `payload` is needed only if there are observers. */
+  commit(zxid: Zxid, payload: Uint8Array | undefined): void {
     writePacket(this.#toFollowers, packetTypes.commit, zxid);
-    if (hasObservers) writePacket(this.#toObservers, packetTypes.inform, zxid, payload);
+    if (payload !== undefined) writePacket(this.#toObservers, packetTypes.inform, zxid, payload);
   }
 
   /** Writes the commit of the reconfig transaction `txn`, with the designated leader. */

@@ -17,7 +17,7 @@ export type SyncPlan =
  * Chooses DIFF, TRUNC or SNAP to bring a learner from its `last` zxid to `committed`. A common zxid implies a common
  * history up to it.
  */
-export function planSync(history: History, last: number, committed: Zxid): SyncPlan {
+export function planSync(history: History, last: number, committed: Zxid, isCorral = false): SyncPlan {
   if (last === zxidZero) return history.last === zxidZero ? { kind: 'DIFF', after: zxidZero } : { kind: 'SNAP' };
   if (last < 0) return { kind: 'SNAP' };
   const zxid = last as Zxid;
@@ -29,7 +29,10 @@ export function planSync(history: History, last: number, committed: Zxid): SyncP
     const isTail = epochOf(zxid) === epochOf(committed) || (zxid <= history.last && history.continues(zxid));
     return isTail ? { kind: 'TRUNC', to: committed } : { kind: 'SNAP' };
   }
-  return zxid >= history.base && history.continues(zxid) ? { kind: 'DIFF', after: zxid } : { kind: 'SNAP' };
+  if (zxid >= history.base && history.continues(zxid)) return { kind: 'DIFF', after: zxid };
+  // The tail of a failed leader. Apache sends a SNAP, before which a Corral learner would set its whole history aside.
+  const to = history.at(history.indexAfter(zxid) - 1)?.zxid ?? zxidZero;
+  return isCorral && epochOf(to) > 0 && epochOf(to) === epochOf(zxid) ? { kind: 'TRUNC', to } : { kind: 'SNAP' };
 }
 
 /** The data of a SNAP that tells a Corral learner that the leader's history includes its last zxid. */

@@ -102,7 +102,7 @@ export class Synchronizer {
     const { history, options } = this.#local;
     const plan = options.forceSnapshotSync
       ? ({ kind: 'SNAP' } as const)
-      : planSync(history, learner.lastZxid, this.#committed);
+      : planSync(history, learner.lastZxid, this.#committed, learner.software === 'corral');
     const { out } = learner;
     learner.sync = plan.kind;
     this.#local.stats.synchronizing(plan.kind, this.#leading.learners.values());

@@ -107,7 +107,7 @@ export class Acceptance {
     const { history, options } = this.#local;
     const before = this.#acked;
     for (let i = history.indexAfter(before); i < history.length; i++) {
-      const { zxid } = history.at(i)!;
+      const zxid = history.zxidAt(i);
       if (zxid > this.#durable) break;
       this.#link.acknowledge(zxid);
       this.#acked = zxid;

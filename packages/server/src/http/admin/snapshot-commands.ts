@@ -212,8 +212,7 @@ async function txnLog(
 ): Promise<Outcome> {
   const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
   if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
-  if (after !== undefined && !isZxid(after))
-    return refused(400, 'the parameter "after" must be a zxid, such as 0x1f');
+  if (after !== undefined && !isZxid(after)) return refused(400, 'the parameter "after" must be a zxid, such as 0x1f');
   if (labels === 'true') {
     const bytes = Buffer.from(await facts.labels.textFrom(Number(after ?? 0)));
     return { kind: 'bytes', bytes, headers: { labels } };
@@ -227,7 +226,8 @@ async function txnLog(
       503,
       'the committed log is unavailable: this server is not in sync with a quorum, or its files just changed',
     );
-  if (backup !== undefined && after !== undefined && log.reach === 'follows') facts.backupFetched?.(backup, Number(after));
+  if (backup !== undefined && after !== undefined && log.reach === 'follows')
+    facts.backupFetched?.(backup, Number(after));
   const headers = {
     history: log.history,
     reach: log.reach,

@@ -45,7 +45,7 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
   const ranking = new Ranking<Listing['files'][number]>(paging);
   const { snapDir, logDir, snapshots, logs } = await filesOf(call);
   const usage = await measureDisk({ snapDir, logDir });
-  const policy = diskPolicy(call.facts.settings, usage, call.facts.disk.backups.zxids);
+  const policy = diskPolicy(call.facts.settings, usage, call.facts.disk?.backups.zxids);
   const treeBytes = snapshotBytesOf(call.host.engine.inspect().state);
   const { keep, keepFrom, logsFrom, bytes, bytesMax } = planDisk(usage, policy, treeBytes, Date.now());
   const { retainMs } = policy;
@@ -53,7 +53,13 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
   const history =
     reach === undefined ? null : { bytes, bytesMax, retainMs, since: reach.since, zxid: formatZxid(reach.zxid) };
   // Assume that all snapshots are valid. A real purge verifies them, which is too slow for a listing.
-  const plan = decidePurge({ snapshots: snapshots.map((file) => ({ ...file, valid: true })), logs, keep, keepFrom, logsFrom });
+  const plan = decidePurge({
+    snapshots: snapshots.map((file) => ({ ...file, valid: true })),
+    logs,
+    keep,
+    keepFrom,
+    logsFrom,
+  });
   const obsolete = new Set([...plan.snapshots, ...plan.logs]);
   const sums = { snapshot: { files: 0, bytes: 0 }, log: { files: 0, bytes: 0 }, purge: { files: 0, bytes: 0 } };
   for (const [kind, dir, files] of [['snapshot', snapDir, snapshots] as const, ['log', logDir, logs] as const]) {
