@@ -107,7 +107,7 @@ it('deletes nothing from a full volume whose log is damaged', async () => {
   expect(scene.names(/^(log|snapshot)/)).toEqual(['log.1', 'snapshot.0']);
 });
 
-it('deletes older set-aside data for the limit, and the newest only for the volume', async () => {
+it('leaves set-aside data to the operator, however full the volume is', async () => {
   const scene = new SmallServer({ data: 64 });
   const newest = 'damaged-2026-01-02T03-04-05-678Z-2';
   const asides = ['differing-100000009', 'discarded-200000001', newest];
@@ -125,10 +125,30 @@ it('deletes older set-aside data for the limit, and the newest only for the volu
   const { out } = await scene.corral(['doctor', '--data-dir', scene.dataDir]);
   expect(out.match(/[\w-]+(?=: set-aside data)/g)).toEqual(asides);
   scene.server!.server.settings.change({ 'autopurge.purgeInterval': '1', 'history.retainHours': '24' });
-  await scene.write(64);
-  expect(scene.names(/^d/)).toEqual(['damaged-0.keep', newest]);
+  await scene.write(20);
   await scene.stop();
   scene.leaveFree(0);
   await scene.start();
-  await eventually(() => expect(scene.names(/^d/)).toEqual(['damaged-0.keep']));
+  for (const flags of [['-y'], ['--set-aside', '--dry-run'], ['--set-aside']])
+    await scene.corral(['purge', scene.dataDir, ...flags]);
+  expect(scene.names(/^d/)).toEqual(['damaged-0.keep', ...asides].sort());
+  await scene.corral(['purge', scene.dataDir, '--set-aside', '-y']);
+  expect(scene.names(/^d/)).toEqual(['damaged-0.keep']);
+});
+
+it('keeps its history while another program fills the volume, also across a restart', async () => {
+  const scene = new SmallServer({ data: 64 });
+  const settings = { snapCount: 8, 'history.maxSizeInMb': 60 };
+  await scene.start(settings);
+  await scene.write(4, value.subarray(0, mib / 32));
+  await scene.stop();
+  const before = scene.names(/^(log|snapshot)/);
+  scene.leaveFree(2 * mib);
+  await scene.start({ ...settings, snapCount: 1000 });
+  await scene.client.put('/small', 'x');
+  scene.leaveFree(0);
+  await eventually(() => expect(scene.server!.server.facts.gauges().disk_free_bytes).toBe(0));
+  fs.rmSync(join(scene.dataDir, 'other'));
+  await eventually(() => expect(scene.server!.server.facts.gauges().disk_free_bytes).toBeGreaterThan(0));
+  expect(scene.names(/^(log|snapshot)/)).toEqual(expect.arrayContaining(before));
 });

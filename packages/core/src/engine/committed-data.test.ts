@@ -1,4 +1,4 @@
-// No election or synchronization discards committed data: it is served, or kept in a directory that a server can open.
+// No election or synchronization discards committed data: it is served, or kept in a directory of its own.
 
 import { describe, expect, test } from 'vitest';
 import { history, logOf, snapshotOf } from '../log/testing/sample.ts';
@@ -18,9 +18,13 @@ const serves = (node: ClusterNode, path: string) => node.zab.isServing && node.m
 const allServe = (cluster: MemoryCluster, path: string) =>
   [...cluster.nodes.values()].every((node) => serves(node, path));
 
-function expectKept(node: ClusterNode, path: string) {
+function expectKept(node: ClusterNode, path: string, isTail = false) {
   const [dir] = asideDirs(node);
-  expect([node.zab.isServing, serves(node, path), holds(node, dir, path)]).toEqual([true, false, true]);
+  const saved = copyFiles(node, /discarded-/).map(([, bytes]) => new TextDecoder().decode(bytes));
+  const isKept = isTail
+    ? saved.length === 1 && saved[0].includes(path) && !saved[0].includes('/a')
+    : holds(node, dir, path);
+  expect([node.zab.isServing, serves(node, path), isKept]).toEqual([true, false, true]);
   expect(node.notes).toContainEqual(
     expect.objectContaining({ level: 'warn', message: expect.stringContaining(dir.slice(6)) }),
   );
@@ -77,6 +81,7 @@ describe.each([
   ['SNAP', Array.from({ length: 20 }, (_, i) => `/later${i}`)],
 ])('%s', (kind, later) => {
   function rejoin(cluster: MemoryCluster) {
+    for (const node of cluster.nodes.values()) node.ensemble = { forceSnapshotSync: kind === 'SNAP' };
     cluster.start(2, 3);
     cluster.elect();
     if (later.length > 0) create(cluster, ...later);
@@ -101,12 +106,13 @@ describe.each([
     stopAll(cluster);
     for (const sid of [2, 3]) replaceFiles(cluster.node(sid), copy, /./);
     rejoin(cluster);
-    expectKept(cluster.node(1), '/b');
+    expectKept(cluster.node(1), '/b', kind === 'TRUNC');
   });
 });
 
-test('a SNAP keeps a lost value that the ensemble has overwritten since', () => {
+test.each(['SNAP', 'TRUNC'])('a %s keeps a lost value that the ensemble has overwritten since', (kind) => {
   const cluster = stoppedCluster(3);
+  for (const node of cluster.nodes.values()) node.ensemble = { forceSnapshotSync: kind === 'SNAP' };
   cluster.start();
   create(cluster, '/a');
   const copy = copyFiles(cluster.node(2));
@@ -119,6 +125,7 @@ test('a SNAP keeps a lost value that the ensemble has overwritten since', () => 
   cluster.pass(5000);
   const kept = copyFiles(cluster.node(1), /discarded-/).map(([, bytes]) => new TextDecoder().decode(bytes));
   expect(kept.join()).toContain('lost');
+  expect(copyFiles(cluster.node(1), /discarded-.*snapshot/).length > 0).toBe(kind === 'SNAP');
 });
 
 test('a SNAP keeps the past of a member that only lagged, and discards nothing', () => {

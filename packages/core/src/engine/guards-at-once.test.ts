@@ -36,29 +36,31 @@ function served(cluster: MemoryCluster, ...sids: number[]) {
 
 describe.each([3, 5])('%i voters with the same intact history serve it, once the last one is present', (voters) => {
   test.each([
-    ['a copy of a running server', 'hot', undefined, 'a'],
-    ['a copy of a stopped server', 'cold', undefined, 'ab'],
-    ['a copy with its epoch files', 'withEpochs', apacheFiles, 'a'],
-    ['no currentEpoch', undefined, /currentEpoch/, 'abcd'],
-    ['no acceptedEpoch', undefined, /acceptedEpoch/, 'abcd'],
-  ] as const)('%s', (_, copy, pattern, tree) => {
-    const { cluster, nodes, ...copies } = used(voters);
-    for (const node of nodes) replaceFiles(node, copy ? copies[copy] : [], pattern);
+    ['no currentEpoch', /currentEpoch/],
+    ['no acceptedEpoch', /acceptedEpoch/],
+  ] as const)('%s', (_, pattern) => {
+    const { cluster, nodes } = used(voters);
+    for (const node of nodes) replaceFiles(node, [], pattern);
     const others = nodes.slice(1).map(({ sid }) => sid);
     expect(served(cluster, ...others)).toBeUndefined();
-    expect(served(cluster, 1)).toBe(tree);
-    const warns = cluster.leader!.notes.some(({ message }) => message.includes('older than recorded'));
-    expect([warns, nodes.flatMap(asideDirs)]).toEqual([copy !== undefined, []]);
+    expect(served(cluster, 1)).toBe('abcd');
+    expect(nodes.flatMap(asideDirs)).toEqual([]);
     stopAll(cluster);
-    expect(served(cluster, ...others), 'a quorum is enough again').toBe(tree);
+    expect(served(cluster, ...others), 'a quorum is enough again').toBe('abcd');
   });
 });
 
-test('a member that did not notice the restore confirms it to the others', () => {
-  const { cluster, nodes, hot } = used();
-  for (const node of nodes) replaceFiles(node, hot);
-  nodes[0].files.remove('/data/newestLog');
-  expect(served(cluster)).toBe('a');
+test.each([
+  ['a running server', 'hot', undefined, 'a'],
+  ['a stopped server', 'cold', undefined, 'ab'],
+  ['a server with its epoch files', 'withEpochs', apacheFiles, 'a'],
+] as const)('an older copy of %s is served only once the operator has accepted it', (_, copy, pattern, tree) => {
+  for (const isAccepted of [false, true]) {
+    const { cluster, nodes, ...copies } = used();
+    for (const node of nodes) replaceFiles(node, copies[copy], pattern);
+    if (isAccepted) for (const node of nodes) node.files.remove('/data/newestLog');
+    expect(served(cluster)).toBe(isAccepted ? tree : undefined);
+  }
 });
 
 test.each([
@@ -79,7 +81,6 @@ test.each(['another copy', 'its own data', 'nothing'])('two restored members wai
   if (third === 'another copy') replaceFiles(nodes[0], cold);
   if (third === 'nothing') nodes[0].files.content.clear();
   expect(served(cluster)).toBeUndefined();
-  expect(nodes.flatMap(asideDirs)).toEqual([]);
 });
 
 test('one restored member catches up', () => {

@@ -1,4 +1,4 @@
-// A server that makes no progress stops serving and says so. One that is only slow keeps its role, in bounded memory.
+// A member that makes no progress stops serving and says so. One that is only slow keeps its role, in bounded memory.
 
 import { describe, expect, test } from 'vitest';
 import { MemoryCluster, tickMs } from '../testing/memory-cluster.ts';
@@ -12,17 +12,17 @@ const syncLimitMs = 5 * tickMs;
 const queueBytes = 64_000;
 const valueBytes = 5000;
 
-function started(voters = 3, observers = 1) {
+function started(voters = 3, observers = 1, minSessionTimeoutMs = 1e6) {
   const cluster = new MemoryCluster(voters, observers);
   const nodes = [...cluster.nodes.values()];
   for (const node of nodes) {
     node.ensemble = { commitLogBytes: queueBytes, readOnlyEnabled: true };
-    node.replica = { inFlightBytesMax: queueBytes, minSessionTimeoutMs: 1e6, maxSessionTimeoutMs: 1e6 };
+    node.replica = { inFlightBytesMax: queueBytes, minSessionTimeoutMs, maxSessionTimeoutMs: 1e6 };
   }
   cluster.start();
   const leader = cluster.elect();
   const [follower, other, observer] = nodes.filter((node) => node !== leader);
-  const writer = (other ?? leader).connect();
+  const writer = (other ?? leader).connect({ timeoutMs: 1e6 });
   writer.create('/a');
   return { cluster, nodes, leader, follower, other, observer, writer };
 }
@@ -95,7 +95,7 @@ describe('a hung disk', () => {
     for (const node of nodes) node.isDiskHeld = true;
     write(writer);
     cluster.pass(3 * syncLimitMs);
-    expect(nodes.filter(({ member }) => member.isServing)).toHaveLength(0);
+    expect(nodes.filter(({ member }) => member.isServing)).toHaveLength(voters === 1 ? 1 : 0);
     expectRecovery(cluster);
   });
 
@@ -124,7 +124,23 @@ describe('a slow member', () => {
     expect([cluster.leader?.sid, follower.zab.local.epochs.accepted]).toEqual([2, 2]);
   });
 
-  test.each(['leader', 'follower', 'observer', 'all'] as const)('causes no election and fills no queue: %s', (role) => {
+  test('hands over if it leads, and its log holds back a quorum', () => {
+    const { cluster, leader, writer } = started();
+    for (let round = 0; round < 3; round++) {
+      stepDisk(leader);
+      write(writer, 20);
+      cluster.pass(tickMs);
+    }
+    expect([cluster.elect() === leader, writer.isClosed, logged(leader, 'held back a quorum')]).toEqual([
+      false,
+      false,
+      1,
+    ]);
+    expect(writer.replies().filter(({ err }) => err === 0)).toHaveLength(60);
+    expectRecovery(cluster);
+  });
+
+  test.each(['follower', 'observer', 'all'] as const)('causes no election and fills no queue: %s', (role) => {
     const world = started();
     const { cluster, nodes, leader, writer } = world;
     const epoch = leader.zab.local.epochs.current;
@@ -141,28 +157,29 @@ describe('a slow member', () => {
     expectRecovery(cluster);
   });
 
-  test.each([
-    ['follower', 0],
-    ['observer', 0],
-    ['observer', 3_600_000],
-    ['observer', -3_600_000],
-  ] as const)('serves no old data over a slow link: %s with a clock offset of %i ms', (role, offset) => {
-    const { cluster, leader, writer, [role]: node } = started();
-    node.moment = () => ({ now: cluster.now, wall: leader.moment().wall + offset });
-    const client = node.connect();
-    const commits: number[] = [];
-    for (let round = 0; round < 60; round++) {
-      trickle(node, 0.75 * valueBytes);
-      write(writer);
-      cluster.pass(tickMs);
-      commits.push(leader.member.applied);
-      if (round < 15) expect(client.isClosed).toBe(false);
-      if (node.member.isServing) expect(node.member.applied).toBeGreaterThanOrEqual(commits.at(-8) ?? 0);
-    }
-    expect([client.isClosed, node.zab.isServing]).toEqual([true, true]);
-    expect(logged(node, 'behind the leader')).toBeGreaterThan(1);
-    expectRecovery(cluster);
-  });
+  test.each(['follower', 'observer'] as const)(
+    'warns, and keeps its sessions behind a burst on a slow link: %s',
+    (role) => {
+      const { cluster, leader, writer, [role]: node } = started(3, 1, tickMs);
+      const client = node.connect({ timeoutMs: 3 * tickMs });
+      node.isHeld = true;
+      write(writer, 10);
+      // One proposal takes longer than syncLimit.
+      for (let round = 0; round < 100; round++) {
+        trickle(node, 420);
+        expect(client.children('/')).toContain('a');
+        cluster.pass(tickMs / 2);
+      }
+      expect(node.member.applied).toBeLessThan(leader.member.applied);
+      expect(leader.member.inspect().sessions.get(client.session)?.timeoutMs).toBe(3 * tickMs);
+      for (let round = 0; round < 10; round++) {
+        trickle(node, valueBytes);
+        cluster.pass(tickMs / 2);
+      }
+      expect(logged(node, 'behind the leader')).toBeGreaterThan(0);
+      expectRecovery(cluster);
+    },
+  );
 
   test.each([
     ['joins over a link that is faster than the writes', 20, true],
@@ -200,15 +217,15 @@ class Standalone extends MemoryReplica {
 }
 
 describe('a standalone server', () => {
-  test('refuses clients during a stall, and keeps their sessions', () => {
+  test('reports a stall, and keeps its clients', () => {
     const server = new Standalone();
     const client = server.connect({ timeoutMs: 10_000 });
     server.hung = 'log';
-    server.pass(60_000);
-    expect([client.isClosed, server.connect().isClosed, server.replica.isServing]).toEqual([true, true, false]);
-    server.hung = undefined;
-    server.pass(9000);
-    expect(server.connect({ ...client.welcome }).session).toBe(client.session);
+    for (let round = 0; round < 20; round++) {
+      server.pass(3000);
+      expect(client.children('/')).toEqual(['zookeeper']);
+    }
+    expect([server.replica.isServing, ...new Set(server.levels)]).toEqual([true, 'error']);
   });
 
   test('does not take a pause of its process for a stall', () => {
@@ -220,13 +237,13 @@ describe('a standalone server', () => {
     expect([server.replica.isServing, server.levels]).toEqual([true, []]);
   });
 
-  test('warns of a hung snapshot, and stops serving much later', () => {
+  test('warns of a hung snapshot, and reports a stall much later', () => {
     const server = new Standalone();
     server.hung = 'snapshot';
     server.pass(150_000);
     expect([server.replica.isServing, ...new Set(server.levels)]).toEqual([true, 'warn']);
     server.pass(1000);
-    expect([server.replica.isServing, server.levels.at(-1)]).toEqual([false, 'error']);
+    expect([server.replica.isServing, server.levels.at(-1)]).toEqual([true, 'error']);
   });
 
   test('bounds the writes of many connections, and still answers reads', () => {

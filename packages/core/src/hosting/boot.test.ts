@@ -12,6 +12,8 @@ import type { Restored } from './boot.ts';
 import { ConfigFiles } from './config-files.ts';
 import { PlainStorage } from './plain-disk.ts';
 import { run } from './steps.ts';
+import { openHeader } from '../log/open-header.ts';
+import * as sample from '../log/testing/sample.ts';
 
 const dir = '/data';
 const dirs = { snapDir: dir, logDir: dir };
@@ -94,4 +96,26 @@ test('the configuration that was written last counts, and a proposed one only wh
   expect(versions()).toEqual([0, 5]);
   configs.write('active', at(5));
   expect(versions()).toEqual([5, undefined]);
+});
+
+test('a log that ends before its durable offset is never served, wherever it ends', () => {
+  const log = sample.logOf(sample.history(3));
+  openHeader(log.length, log);
+  for (let end = 16; end <= log.length; end++)
+    for (const left of [log.slice(0, end), log.slice().fill(0, end)]) {
+      const files = new MemoryFiles();
+      files.writeDurably(`${dir}/snapshot.0`, sample.snapshotOf(0, []));
+      files.writeDurably(`${dir}/log.1`, left);
+      const start = (forceSync: boolean) =>
+        bootStandalone(files, { ...dirs, forceSync, leftEnsemble: () => 1 }, makeState);
+      if (end < log.length) expect(() => start(true)).toThrow(/durable up to offset.*corral doctor --repair/);
+      start(end === log.length);
+      expect(() => start(true)).not.toThrow();
+    }
+});
+
+test('a standalone server refuses a missing log that its snapshot covers only in part', () => {
+  const files = filesWith({ newestLog: `${dir}/log.1\n` });
+  files.writeDurably(`${dir}/snapshot.2`, sample.snapshotOf(2, []));
+  expect(() => bootStandalone(files, { ...dirs, leftEnsemble: () => 1 }, makeState)).toThrow(/log.1: .*--repair/);
 });

@@ -2,7 +2,7 @@
 
 import type { Zxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
-import type { MeasuredAside, DiskPolicy, DiskUsage, MeasuredFile } from '../log/disk-plan.ts';
+import type { DiskPolicy, DiskUsage, MeasuredFile } from '../log/disk-plan.ts';
 import { logFilesIn, snapshotsIn } from '../log/file-names.ts';
 import { Disk } from './disk.ts';
 import { DiskBudget } from './disk-budget.ts';
@@ -26,8 +26,9 @@ class Rig {
   policy: DiskPolicy | undefined = usual;
   treeBytes = 2000;
   volumeBytes = Infinity;
-  asides: MeasuredAside[] = [];
-  isServing = true;
+  longestAppendMs = 0;
+  longestStallMs = 0;
+  readonly errors: string[] = [];
   isSnapshotHung = false;
   /** The duration of one disk operation. */
   operationMs = 0;
@@ -42,21 +43,27 @@ class Rig {
   #isSnapshotDue = false;
 
   /** One life of a server. */
-  write(batches: number): this {
+  write(batches: number, isSnapshotDue = false): this {
     this.#storage.verifySnapshot = () => (done) => this.#pending.push(() => done(undefined, true));
     const disk = new Disk(this.#storage, { snapDir: '/d', logDir: '/d' });
     const budget = this.#budgetOf(disk);
-    const append = (left: number): void =>
+    const append = (left: number, began = this.#now): void =>
       disk.append(++this.zxid, this.zxid as Zxid, batch, (error) => {
         if (error !== undefined) throw error;
+        this.longestAppendMs = Math.max(this.longestAppendMs, this.#now - began);
         if (this.#isSnapshotDue) this.#snapshot(disk);
         if (left > 1) append(left - 1);
       });
-    this.#isSnapshotDue = false;
+    this.#isSnapshotDue = isSnapshotDue;
     budget.start();
+    budget.purge();
     if (this.isSnapshotHung) budget.snapshotBegan();
-    append(batches);
+    if (batches > 0) append(batches);
+    let seen = { progress: disk.progress('log'), at: this.#now };
     while (this.#pending.length + this.#timers.size > 0) {
+      const progress = disk.progress('log');
+      if (progress === undefined || progress !== seen.progress) seen = { progress, at: this.#now };
+      this.longestStallMs = Math.max(this.longestStallMs, this.#now - seen.at);
       this.#pending.shift()?.();
       this.#now += this.operationMs;
       for (const [task, due] of this.#timers) if (due <= this.#now || this.#pending.length === 0) task();
@@ -74,7 +81,7 @@ class Rig {
     this.#isSnapshotDue = false;
     disk.roll();
     const source = { zxid: this.zxid as Zxid, next: () => (left-- > 0 ? chunk : null), abandon: () => undefined };
-    disk.snapshot(source, () => this.snapshots++);
+    disk.snapshot(source, (error) => (error ? this.errors.push(error.message) : this.snapshots++));
   }
 
   #usage(): DiskUsage {
@@ -86,7 +93,7 @@ class Rig {
       snapshots: measure(snapshotsIn),
       logs: measure(logFilesIn),
       labels: [],
-      asides: this.asides,
+      asides: [],
       temporaryBytes: names.filter((name) => name.endsWith('.tmp')).reduce((sum, name) => sum + sizeOf(name), 0),
       snapVolume: { bytes: this.volumeBytes, freeBytes: this.volumeBytes - this.bytes },
       logVolume: undefined,
@@ -108,12 +115,7 @@ class Rig {
       survey: (done) => this.#pending.push(() => done(undefined, this.#usage())),
       policy: () => this.policy,
       treeBytes: () => this.treeBytes,
-      isServing: () => this.isServing,
       requestSnapshot: () => (this.#isSnapshotDue = true),
-      removeAside: (name) => {
-        this.asides = this.asides.filter((one) => one.name !== name);
-        return this.#storage.pause;
-      },
       report: (event) => expect(event).not.toHaveProperty('error'),
     });
   }
@@ -148,18 +150,41 @@ it.each([2, 10, 20, 30, 40])('never fills a volume of which the tree takes %d pe
   expect(peakBytes).toBeLessThan(2 * limit);
 });
 
-it('waits longer for a slow snapshot rather than fill the volume', () => {
-  const { peakBytes } = rig({ volumeBytes: limit, treeBytes: 10_000, operationMs: 25 }).write(600);
+it('waits longer for a slow snapshot rather than fill the volume, and that is no stall', () => {
+  const { peakBytes, longestAppendMs, longestStallMs } = rig({
+    volumeBytes: limit,
+    treeBytes: 10_000,
+    operationMs: 25,
+  }).write(600);
   expect(peakBytes).toBeLessThan(limit);
+  expect([longestAppendMs > 10_000, longestStallMs < 500]).toEqual([true, true]);
 });
 
 it('keeps appending while a snapshot hangs', () => {
   expect(rig({ isSnapshotHung: true }).write(200).zxid).toBe(200);
 });
 
-it('deletes set-aside data only while the server serves, and nothing while purging is disabled', () => {
-  const asides = ['damaged-1', 'damaged-2'].map((name) => ({ name, snapBytes: limit, logBytes: 0 }));
-  expect(rig({ asides }).write(1).asides).toEqual(asides.slice(1));
-  expect(rig({ asides, isServing: false }).write(1).asides).toEqual(asides);
-  expect(rig({ asides, policy: undefined }).write(300)).toMatchObject({ asides, snapshots: 0 });
+it('takes no snapshot while purging is disabled', () => {
+  expect(rig({ policy: undefined }).write(300).snapshots).toBe(0);
+});
+
+it.each([
+  [0, 0, false],
+  [9000, 1, false],
+  [9000, 20, true],
+])('with %d bytes left by another program, %d batches delete history: %s', (free, batches, deletes) => {
+  const server = rig().write(70);
+  const { bytes } = server;
+  Object.assign(server, { volumeBytes: bytes + free, peakBytes: 0, policy: { ...usual, bytesMax: 9 * limit } });
+  expect(server.write(batches).bytes < bytes + batches * batch.length).toBe(deletes);
+  expect(server.peakBytes).toBeLessThanOrEqual(server.volumeBytes);
+});
+
+it('abandons a snapshot that does not fit, rather than delay the log', () => {
+  const policy = { ...usual, logBytesMin: limit };
+  const server = rig({ policy, treeBytes: 40_000 }).write(1, true);
+  Object.assign(server, { volumeBytes: 80_000, operationMs: 25 }).write(30, true);
+  expect(server.errors).toEqual([expect.stringContaining('the transaction log needs its disk space')]);
+  expect(server.peakBytes).toBeLessThan(80_000);
+  expect(server.longestAppendMs).toBeLessThan(5000);
 });

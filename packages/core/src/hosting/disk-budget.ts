@@ -28,8 +28,9 @@ export interface BudgetParts {
   readonly report: (event: BudgetEvent) => void;
 }
 
-/** Longest delay of one write, so that the member keeps making progress however long a snapshot takes. */
-const delayMsMax = 500;
+/** The longest waits for a snapshot or a purge: of an append, of one that does not fit, and of a leader's snapshot. */
+const delayMs = { usual: 500, full: 30_000, install: 300_000 };
+const preallocatedBytesMax = 2 ** 21;
 /** A purge deletes whole files, so one log must not hold too much of the history. */
 const logFileBytesMax = 2 ** 30;
 const jitterShare = 0.2;
@@ -100,21 +101,26 @@ export class DiskBudget implements DiskMeter {
   }
 
   beforeAppend(bytes: number): Task | undefined {
-    if (bytes > this.#logRoom) return this.#waitForRoom(bytes, 0);
+    if (bytes > this.#logRoom) this.#makeRoom(bytes, 0);
     if (this.isIdle) return undefined;
     this.#lead += bytes;
-    return this.#lead > this.#leadMax ? this.#delay : undefined;
+    // Waiting for a snapshot and its purge is better than a full volume. The log also grows by its preallocation.
+    if (bytes + Math.min(this.#lead, preallocatedBytesMax) > this.#logRoom) return this.#delay(delayMs.full);
+    if (this.#lead <= Math.min(this.#leadMax, this.#logRoom)) return undefined;
+    return this.#delay(Math.min(delayMs.usual, this.#parts.syncLimitMs / 4));
   }
 
+  /** A member that synchronizes has no clients, so it waits for the whole purge. */
   beforeInstall(bytes: number): Task | undefined {
-    return bytes > (this.#free.snapshot - this.#grown) / 2 ? this.#waitForRoom(0, bytes) : undefined;
+    if (bytes <= (this.#free.snapshot - this.#grown) / 2) return undefined;
+    this.#makeRoom(0, bytes);
+    return this.#delay(delayMs.install);
   }
 
-  #waitForRoom(logBytes: number, incomingBytes: number): Task {
+  #makeRoom(logBytes: number, incomingBytes: number): void {
     this.#waiting = { logBytes, incomingBytes };
     this.#allowance = -1;
     this.check();
-    return this.#delay;
   }
 
   appended(bytes: number): void {
@@ -141,16 +147,17 @@ export class DiskBudget implements DiskMeter {
     this.#advance();
   }
 
-  /** Ends when the budget is idle, and well within syncLimit, so that it never counts as a stalled disk. */
-  readonly #delay: Task = (done) => {
-    const { time, syncLimitMs } = this.#parts;
-    const cancel = time.at(time.moment().now + Math.min(delayMsMax, syncLimitMs / 4), () => this.#resume?.());
-    this.#resume = () => {
-      this.#resume = undefined;
-      cancel();
-      done(undefined);
+  #delay(ms: number): Task {
+    return (done) => {
+      const { time } = this.#parts;
+      const cancel = time.at(time.moment().now + ms, () => this.#resume?.());
+      this.#resume = () => {
+        this.#resume = undefined;
+        cancel();
+        done(undefined);
+      };
     };
-  };
+  }
 
   #advance(): void {
     if (this.#isChecking) return;
@@ -172,6 +179,7 @@ export class DiskBudget implements DiskMeter {
     const [isPurgeDue, snapshotsEnded] = [this.#isPurgeDue, this.#snapshotsEnded];
     this.#isCheckDue = this.#isPurgeDue = false;
     const [makesRoom, { logBytes, incomingBytes }] = [this.#allowance < 0, this.#waiting];
+    const isWriting = snapshotsEnded < this.#snapshotsBegun;
     if (makesRoom) this.#allowance = Infinity;
     this.#waiting = { logBytes: 0, incomingBytes: 0 };
     this.#grown = 0;
@@ -187,9 +195,11 @@ export class DiskBudget implements DiskMeter {
     if (snapshotsEnded === this.#snapshotsBegun && (!plan.isShort || this.#hasNeededRoom)) this.#pace(plan, usage);
     const removed = plan.hasExpired && (isPurgeDue || plan.mustPurge) ? yield* this.#purge(plan) : [];
     parts.report({ kind: 'checked', plan, removed });
-    if (removed.length > 0) this.#isCheckDue = true;
-    else if (logBytes > Math.max(0, plan.spareBytes) && usage.logVolume === undefined && usage.temporaryBytes > 0)
-      parts.disk.abandonSnapshots('the transaction log needs its disk space');
+    this.#isCheckDue ||= removed.length > 0;
+    // The append still waits, and the next check tells whether the purge has freed enough.
+    if (removed.length > 0) this.#waiting.logBytes ||= logBytes;
+    else if (logBytes > 0 && plan.spareBytes < 0 && snapshotsEnded === this.#snapshotsEnded && isWriting)
+      parts.disk.abandonSnapshots('it does not fit, and the transaction log needs its disk space');
   }
 
   #adopt(plan: DiskPlan | undefined, { snapVolume, logVolume = snapVolume }: DiskUsage): void {

@@ -64,6 +64,8 @@ export class Disk {
   /** Content of the metadata files (epochs, roster), to restore them if they are deleted. */
   readonly #metadata = new Map<string, Uint8Array>();
   #hasSnapshot = false;
+  /** A delay by the meter is no stall of the disk. */
+  #isDelayed = false;
   /** Configuration writes that are not yet durable. */
   #configWrites = 0;
   /** The first error. */
@@ -96,7 +98,7 @@ export class Disk {
   progress(queue: 'log' | 'snapshot'): number | undefined {
     if (queue === 'snapshot') return this.#background.progress;
     const { progress } = this.#lane;
-    return progress === undefined ? undefined : progress + (this.storage.logSteps ?? 0);
+    return progress === undefined || this.#isDelayed ? undefined : progress + (this.storage.logSteps ?? 0);
   }
 
   #do<T>(op: DiskOp | undefined, steps: Steps<T>, done: Done<T>): void {
@@ -126,7 +128,7 @@ export class Disk {
 
   *#append(firstZxid: Zxid, records: Uint8Array): Steps {
     const delay = this.meter?.beforeAppend(records.length);
-    if (delay !== undefined) yield delay;
+    if (delay !== undefined) yield* this.#delayed(delay);
     const created = yield* this.#log.append(firstZxid, records);
     this.meter?.appended(records.length);
     if (created !== undefined) yield* this.#newestLog.add(created);
@@ -247,7 +249,13 @@ export class Disk {
 
   *#awaitRoom(bytes: number): Steps {
     const delay = this.meter?.beforeInstall(bytes);
-    if (delay !== undefined) yield delay;
+    if (delay !== undefined) yield* this.#delayed(delay);
+  }
+
+  *#delayed(delay: Task): Steps {
+    this.#isDelayed = true;
+    yield delay;
+    this.#isDelayed = false;
   }
 
   /** The snapshot is durable before any file that it replaces is removed. */

@@ -39,16 +39,28 @@ describe('retention', () => {
     expect(plan({ logs: [] }).keepFrom).toBe(300);
   });
 
-  it('takes no more than it leaves free on either volume', () => {
-    expect(plan({ snapVolume: free(110) }).bytesMax).toBe(100);
-    expect(plan({ logVolume: free(110) }).bytesMax).toBe(100);
+  it('is shortened neither by a full volume alone, nor by set-aside data', () => {
+    for (const files of [{ snapVolume: free(0) }, { logVolume: free(0) }, { asides: [aside('damaged-1', 5000)] }])
+      expect(plan(files)).toMatchObject({ bytesMax: 1000, keep: 3, keepFrom: 0, hasExpired: false, mustPurge: false });
   });
 
-  it('keeps fewer snapshots only for the volume, and never fewer than a given count', () => {
-    expect(plan({}, { bytesMax: 0 }).keep).toBe(3);
-    expect(plan({ snapVolume: free(1) }).keep).toBe(2);
-    expect(plan({ snapVolume: free(1) }, { keepMin: 3 }).keep).toBe(3);
-    expect(plan({ logs: filesAt(99, 1, 201), logVolume: free(1) })).toMatchObject({ keep: 1, mustPurge: true });
+  it('keeps fewer snapshots only to make room, and never fewer than a given count', () => {
+    const makesRoom = true;
+    expect(plan({}, { bytesMax: 0, makesRoom }).keep).toBe(3);
+    expect(plan({ snapVolume: free(1) }, { makesRoom }).keep).toBe(2);
+    expect(plan({ snapVolume: free(1) }, { keepMin: 3, makesRoom }).keep).toBe(3);
+    const fullLogs = { logs: filesAt(99, 1, 201), logVolume: free(1) };
+    expect(plan(fullLogs, { makesRoom })).toMatchObject({ keep: 1, mustPurge: true });
+  });
+
+  it.each([
+    [1000, 50, 0],
+    [86, 50, 200],
+    [70, 150, 300],
+    [55, Infinity, 300],
+  ])('within %d bytes keeps the logs for a backup from %d, before older snapshots', (bytesMax, logsFrom, keepFrom) => {
+    const backups = { zxids: [150, 50], bytesMax };
+    expect(plan({}, { keep: 1, bytesMax, backups })).toMatchObject({ logsFrom, keepFrom });
   });
 });
 
@@ -64,34 +76,5 @@ describe('the next snapshot', () => {
   it('must fit, apart from what is written of it', () => {
     expect(plan({ snapVolume: free(9) }).hasRoomForSnapshot).toBe(false);
     expect(plan({ snapVolume: free(9), temporaryBytes: 8 }).hasRoomForSnapshot).toBe(true);
-  });
-});
-
-describe('set-aside data', () => {
-  const [old, newest, standalone] = ['damaged-1', 'discarded-200000001', 'discarded-2f-2'];
-  const deleted = (freeBytes: number, ...asides: MeasuredAside[]): string | undefined =>
-    plan({ asides, snapshots: filesAt(10, 300), logs: [], snapVolume: free(freeBytes) }).aside?.name;
-
-  it('stays while the budget is met, or while history can go instead', () => {
-    expect(deleted(Infinity, aside(old, 800), aside(newest, 100))).toBeUndefined();
-    const asides = [aside(old, 80), aside(newest, 80)];
-    expect(plan({ asides }, { bytesMax: 100 })).toMatchObject({ hasExpired: true, mustPurge: true, aside: undefined });
-  });
-
-  it('stays if the tree is what exceeds the limit', () => {
-    expect(plan({ asides: [aside(old, 5), aside(newest, 5)], snapshots: filesAt(5000, 300) }).aside).toBeUndefined();
-  });
-
-  it('goes oldest first for the limit, but neither the newest nor that of a standalone server', () => {
-    expect(deleted(Infinity, aside(standalone, 900), aside(old, 1), aside(newest, 900))).toBe(old);
-    expect(deleted(100, aside(standalone, 900), aside(newest, 900))).toBeUndefined();
-  });
-
-  it('goes entirely only if that saves the volume', () => {
-    expect(deleted(5, aside(standalone, 900), aside(newest, 900))).toBe(newest);
-    expect(deleted(5, aside(standalone, 900))).toBe(standalone);
-    expect(deleted(5, aside(newest, 3))).toBeUndefined();
-    const elsewhere = { asides: [aside(newest, 900)], snapshots: filesAt(10, 300), logVolume: free(0) };
-    expect(plan(elsewhere).aside).toBeUndefined();
   });
 });

@@ -5,7 +5,7 @@
 import type { Zxid } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
 import { blankRestOfMark, isMarkStart, markBytes, markFirstByte, readCutMark, readMark } from './durable-mark.ts';
-import { endOfRecord, logHeaderBytes, logHeaderProblem, recordPrefixBytes } from './log-codec.ts';
+import { endOfRecord, logEndBytes, logHeaderBytes, logHeaderProblem, recordPrefixBytes } from './log-codec.ts';
 import { readOpenHeader } from './open-header.ts';
 import { peekZxid, txnHeaderBytes } from './txn-codec.ts';
 
@@ -28,7 +28,7 @@ export interface LogRecord {
 /**
  * The end of a log file:
  * - empty: the file has no bytes.
- * - clean: it ends right after a record.
+ * - clean: it ends right after a record, or after the zeros that mark a finished log.
  * - padding: only zeros follow, perhaps after a durability mark.
  * - torn: a crash interrupted the last write.
  * - damaged: any other fault. `next` is the next readable record.
@@ -160,7 +160,7 @@ export class LogScanner {
     const size = this.#source.size;
     if (offset === size) return { kind: 'clean', offset };
     const dataEnd = this.#dataEnd(offset);
-    if (dataEnd === offset) return { kind: 'padding', offset };
+    if (dataEnd === offset) return { kind: size === offset + logEndBytes ? 'clean' : 'padding', offset };
     // An intact durability mark here means that the first sector of the next batch never reached the disk.
     const isWhole = readMark(this.#view(offset, markBytes), 0, offset) !== undefined;
     if (isWhole && dataEnd <= offset + markBytes) return { kind: 'padding', offset };

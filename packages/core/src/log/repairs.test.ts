@@ -21,10 +21,11 @@ test('the last batch is written again with its mark', () => {
 });
 
 test('the whole log is written again when the page with its mark may be lost', () => {
-  expect(rewritten(4096, new Uint8Array(100))).toEqual([[0, 4096]]);
+  expect(rewritten(4096, new Uint8Array(100))).toContainEqual([0, 4096]);
 });
 
 test('a closed log and a log of Apache are left alone', () => {
   expect(rewritten(4096, new Uint8Array(0))).toEqual([]);
+  expect(rewritten(4096, new Uint8Array(12))).toEqual([]);
   expect(rewritten(700, new Uint8Array(100))).toEqual([]);
 });

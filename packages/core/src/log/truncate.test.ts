@@ -5,6 +5,7 @@ import type { RecoveryTarget } from './recovery.ts';
 import { MemoryFiles } from './testing/memory-files.ts';
 import { history, logOf, snapshotOf } from './testing/sample.ts';
 import { truncateHistory } from './truncate.ts';
+import { keepAside, keepTail } from './keep-aside.ts';
 
 const dirs = { snapDir: 'data', logDir: 'data' };
 const nothing: RecoveryTarget = {
@@ -87,4 +88,27 @@ test('interrupted after any step, a whole history is left', () => {
     }
     expect(lastZxid(disk)).toBeGreaterThanOrEqual(3);
   }
+});
+
+const aside = { name: 'cut', isSuspect: false, isTail: true };
+
+test('just the records that are cut are saved, unless a snapshot is cut too', () => {
+  truncateHistory(files, dirs, 10 as Zxid, aside);
+  expect(files.list('data/cut')).toEqual(['log.b']);
+  expect(files.read('data/cut/log.b', 0, 9999)).toEqual(logOf(history(12).slice(10), 12));
+  truncateHistory(files, dirs, 7 as Zxid, aside);
+  expect(recover(files, { snapDir: 'data/cut-2', logDir: 'data/cut-2' }, () => nothing).lastZxid).toBe(10);
+});
+
+test.each([
+  ['a history', () => keepAside(files, dirs, aside)],
+  ['a tail', () => keepTail(files, dirs, 'cut', 7, logOf(history(7).slice(5)).length)],
+])('saving %s again reuses the directory, unless the content differs', (_, save) => {
+  save();
+  files.remove('data/cut/log.9');
+  save();
+  expect([files.list('data/cut').includes('log.9'), files.list('data/cut-2')]).toEqual([true, []]);
+  files.rewrite('data/log.9', 40, Uint8Array.of(0xee));
+  save();
+  expect(files.list('data/cut-2')).toContain('log.9');
 });

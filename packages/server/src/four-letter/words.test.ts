@@ -113,13 +113,10 @@ describe('the words of ZooKeeper', () => {
 });
 
 describe('a server that does not serve', () => {
-  it.each([
-    ['disk', ''],
-    ['lag', 'imok'],
-  ] as const)('names a stall of kind %s, and answers ruok with %j', (stall, ruok) => {
-    const stalled = fakeStatus([], { serving: () => ({ serving: false, reason: 'no progress', stall }) });
+  it('names a stall, and still answers ruok', () => {
+    const stalled = fakeStatus([], { serving: () => ({ serving: false, reason: 'no progress', stall: 'disk' }) });
     expect(readSrvr(ask('srvr', stalled))).toEqual({ kind: 'not serving', reason: 'no progress' });
-    expect([ask('ruok', stalled), ask('isro', stalled)]).toEqual([ruok, 'null']);
+    expect([ask('ruok', stalled), ask('isro', stalled)]).toEqual(['imok', 'null']);
   });
 
   const facts = fakeStatus([], { serving: () => ({ serving: false, reason: 'loading' }) });

@@ -14,6 +14,7 @@ const backoffMsMax = 60_000;
 
 export class RoomWait {
   #backoffMs = pollMs;
+  #endedAt = 0;
 
   /** Ends after the backoff, or once the free space has doubled. False if the server was told to stop. */
   async wait({ config }: LoadedConfig, logger: Logger, stop?: AbortSignal): Promise<boolean> {
@@ -21,6 +22,7 @@ export class RoomWait {
       const { snapVolume, logVolume = snapVolume } = await measureVolumes(dataDirs(config));
       return [snapVolume.freeBytes, logVolume.freeBytes];
     };
+    if (performance.now() - this.#endedAt > 10 * backoffMsMax) this.#backoffMs = pollMs;
     let isStopped = false;
     const onSignal = (): void => void (isStopped = true);
     const signals = stop === undefined ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
@@ -39,6 +41,7 @@ export class RoomWait {
     }
     for (const signal of signals) process.off(signal, onSignal);
     this.#backoffMs = Math.min(backoffMsMax, 2 * this.#backoffMs);
+    this.#endedAt = performance.now();
     return !isStopped;
   }
 }

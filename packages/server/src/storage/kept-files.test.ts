@@ -7,6 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeFiles } from './node-files.ts';
 import { Purger } from './purge.ts';
+import { NodeStorage } from './node-storage.ts';
+import { promised } from './task.ts';
+import { damagedName } from './disk-usage.ts';
 
 function scratch() {
   const dir = fs.mkdtempSync(join(tmpdir(), 'corral-kept-'));
@@ -14,7 +17,7 @@ function scratch() {
   return (...names: string[]) => join(dir, ...names);
 }
 
-test('a restored log is newer than the list of logs, even with its old modification time', async () => {
+test('the deprecated isNewer sees a restored file, even with its old modification time', async () => {
   const [at, files] = [scratch(), new NodeFiles()];
   for (const name of ['log.1', 'backup', 'newestLog']) fs.writeFileSync(at(name), 'x');
   await sleep(150);
@@ -31,7 +34,7 @@ test('a truncation leaves the linked log whole', () => {
   expect(['log.1', 'kept'].map((name) => fs.readFileSync(at(name), 'utf8'))).toEqual(['head', 'head and tail']);
 });
 
-test('a manual purge deletes only the oldest discarded histories of an ensemble', async () => {
+test('a manual purge deletes only the set-aside data that was confirmed', async () => {
   const at = scratch();
   const names = ['discarded-ca', 'differing-100000001', ...[1, 2, 3, 4].map((epoch) => `discarded-${epoch}00000002`)];
   for (const [age, name] of names.entries()) {
@@ -40,6 +43,36 @@ test('a manual purge deletes only the oldest discarded histories of an ensemble'
     fs.utimesSync(at(name, 'log.1'), age, age);
   }
   const purger = new Purger({ snapDir: at(), logDir: at(), keep: 3 });
-  expect([await purger.plan(), await purger.run()]).toEqual([[at(names[2])], [at(names[2])]]);
+  expect([await purger.plan(), await purger.run()]).toEqual([[], []]);
+  expect(await purger.planSetAside()).toEqual(names.map((name) => at(name)));
+  await purger.removeSetAside([at(names[2]), at()]);
   expect(fs.readdirSync(at()).sort()).toEqual(names.toSpliced(2, 1).sort());
+});
+
+test('files are overwritten in place only if each has the same size and no other name', async () => {
+  const at = scratch();
+  const overwrite = (text: string, ...names: string[]) =>
+    promised(
+      new NodeStorage().overwrite(
+        names.map((name) => at(name)),
+        Buffer.from(text),
+      ),
+    );
+  for (const name of ['a', 'b']) fs.writeFileSync(at(name), '7');
+  expect([await overwrite('8', 'a', 'b'), await overwrite('10', 'a'), await overwrite('9', 'a', 'c')]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  fs.linkSync(at('b'), at('backup'));
+  expect(await overwrite('9', 'a', 'b')).toBe(false);
+  expect(['a', 'b'].map((name) => fs.readFileSync(at(name), 'utf8'))).toEqual(['8', '8']);
+});
+
+test('the directory for damaged files is reused until it holds some', () => {
+  const [at, name] = [scratch(), 'damaged-2020-01-02T03-04-05-678Z'];
+  fs.mkdirSync(at(name));
+  expect(damagedName({ snapDir: at(), logDir: at() })).toBe(name);
+  fs.writeFileSync(at(name, 'log.1'), 'x');
+  expect(damagedName({ snapDir: at(), logDir: at() })).not.toBe(name);
 });

@@ -74,12 +74,12 @@ test('durable records are readable while the log is open, followed by preallocat
   await close(disk);
 });
 
-test('closing truncates the file to its data', async () => {
+test('a closed log ends with twelve zeros', async () => {
   const disk = diskWith();
   const batch = records(1, 3);
   await append(disk, 1, batch);
   await close(disk);
-  expect(fs.statSync(path.join(dir, 'log.1')).size).toBe(logHeaderBytes + batch.length);
+  expect(fs.readFileSync(path.join(dir, 'log.1')).subarray(logHeaderBytes + batch.length)).toEqual(Buffer.alloc(12));
   expect(read('log.1').end.kind).toBe('clean');
 });
 

@@ -102,11 +102,26 @@ describe('shipping', () => {
     await scene.stop();
     const directory = join(scene.dataDir, 'version-2');
     for (const name of readdirSync(directory)) if (/^(log\.|newestLog)/.test(name)) rmSync(join(directory, name));
-    await scene.start();
+    await scene.start({ 'admin.rateLimiterIntervalInMS': 3_600_000 });
+    await scene.corral(['snapshot', 'save', join(scene.dir, 'uses-up-the-rate'), '--admin', scene.admin]);
     expect((await scene.ship()).err).toContain('the backup has a gap');
     for (const point of [`--zxid=${zxid}`, `--time=${time}`])
       expect(await scene.restore(point)).toMatchObject(failing(1, 'does not cover'));
     expect(await scene.restoredValue()).toBe('later');
+  });
+
+  it('finds its log after a purge of the snapshots, which the next purge then deletes', async () => {
+    const scene = await Scene.begin({ snapCount: 2, 'history.retainHours': 0 });
+    const names = (kind: string) =>
+      readdirSync(join(scene.dataDir, 'version-2')).filter((name) => name.startsWith(kind));
+    const purge = (hours: string) => scene.server!.server.settings.change({ 'autopurge.purgeInterval': hours });
+    await scene.ship();
+    while (names('snapshot.').length < 9) await scene.set('unfetched');
+    purge('2');
+    await until(() => names('snapshot.').length <= 5);
+    for (let round = 0; round < 2; round++) expect((await scene.ship()).err).not.toContain('gap');
+    purge('3');
+    await until(() => names('log.').length <= 5);
   });
 
   it('is safe for two shippers that follow the same server, and for one whose backup is deleted', async () => {

@@ -113,11 +113,6 @@ describe('watches', () => {
     getChildren2: (path: string) =>
       [opcodes.getChildren2, encodeRequest('getChildren2', { path, watch: true })] as const,
     addWatch: (path: string) => [opcodes.addWatch, encodeRequest('addWatch', { path, mode: 0 })] as const,
-    setWatches: (path: string) =>
-      [
-        opcodes.setWatches,
-        encodeRequest('setWatches', { relativeZxid: 99n, data: [], exist: [path], child: [] }),
-      ] as const,
   };
 
   test.each(Object.entries(asking))(
@@ -133,6 +128,23 @@ describe('watches', () => {
       client.drop();
       world.settle();
       expect(world.replica.pipeline.ctx.watches.bytes).toBeLessThan(200);
+    },
+  );
+
+  test.each(['watchBytesMax', 'watchTotalBytesMax'])(
+    'are restored up to twice %s, and then the connection closes',
+    (limit) => {
+      const world = new MemoryReplica({ [limit]: 2000 });
+      const { watches } = world.replica.pipeline.ctx;
+      const client = world.connect();
+      let peak = 0;
+      for (let i = 0; i < 100 && !client.isClosed; i++) {
+        client.submit('setWatches', { relativeZxid: 99n, data: [], exist: [`/${i}`], child: [] });
+        world.settle();
+        expect(client.replies().map(({ err }) => err)).toEqual(client.isClosed ? [] : [0]);
+        peak = Math.max(peak, watches.bytes);
+      }
+      expect([client.isClosed, Math.floor(peak / 500)]).toEqual([true, 8]);
     },
   );
 
