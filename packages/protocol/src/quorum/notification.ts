@@ -182,7 +182,8 @@ export function readNotification(message: Uint8Array): Notification {
   const notification = { state, leader, zxid, round, peerEpoch, version, config };
   if (state !== 'looking' || r.remaining < summaryBytes || r.int() !== summaryMark) return notification;
   const summary = { zxid: readZxid(r), digest: r.int(), currentEpoch: r.int(), isWaiting: r.bool() };
-  return { ...notification, summary: r.remaining > 0 && r.bool() ? { ...summary, wasOnlyVoter: true } : summary };
+  // Without the flag, the next byte belongs to the runoff mark.
+  return { ...notification, summary: r.remaining > 0 && r.byte() === 1 ? { ...summary, wasOnlyVoter: true } : summary };
 }
 
 /** Appends a notification as a frame, length included, in the form that every server since 3.5 understands. */

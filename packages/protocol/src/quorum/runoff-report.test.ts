@@ -38,3 +38,11 @@ test('the runoff mark does not change what a notification says', () => {
   expect(readNotification(marked)).toEqual(readNotification(plain));
   expect(readRunoffReport(marked)).toBeUndefined();
 });
+
+test.each([{}, { wasOnlyVoter: true }])('the mark does not change the summary before it: %j', (flag) => {
+  const summary = { zxid: history.zxid, digest: 5, currentEpoch: 3, isWaiting: false, ...flag };
+  const out = new JuteWriter(64);
+  writeNotification(out, { ...history, state: 'looking', leader: 1, round: 1, config: '', summary });
+  writeRunoffMark(out);
+  expect(readNotification(out.toBytes().subarray(4)).summary).toEqual(summary);
+});

@@ -3,6 +3,7 @@
 import { formatZxid, zxidNone } from '@corral/protocol';
 import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import type { EnsembleHost } from '../../contract/effects.ts';
+import { epochStart } from '../history.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import { Census } from './census.ts';
@@ -110,7 +111,10 @@ export class Elector {
     this.#runoff?.tick(this.#local.now);
     this.guards.received(from, notification);
     this.#census.received(from, notification);
-    this.#noticeData(from, Math.max(notification.zxid ?? zxidNone, notification.summary?.zxid ?? zxidNone) as Zxid);
+    const { zxid = zxidNone, summary } = notification;
+    this.#noticeData(from, Math.max(zxid, summary?.zxid ?? zxidNone) as Zxid);
+    // Even without a transaction, a lone voter has used epochs that empty voters would use again.
+    if (summary?.wasOnlyVoter === true) this.#noticeData(from, epochStart(1));
     if (this.election.isLooking && this.#census.isUnanimous) this.look();
     this.#o.received(from, notification);
   }
