@@ -36,8 +36,7 @@ export function memoryWarning(logger: Logger): (treeBytes: number) => void {
 export function explainStartError(error: unknown, loaded: Pick<LoadedConfig, 'config' | 'ensemble'>): string {
   if (error instanceof RecoveryRefused)
     return error.message.replace(repairCommand, () => `${repairCommand} --data-dir ${dirArguments(loaded.config)}`);
-  if (error instanceof DataDirInUse || error instanceof ConfigError)
-    return error.message;
+  if (error instanceof DataDirInUse || error instanceof ConfigError) return error.message;
   if (isOutOfMemory(error))
     return `out of memory: the server and its tree need more than the ${byteText(availableMemory().container)} that it may use; ${memoryAdvice}`;
   if (!(error instanceof Error)) return String(error);

@@ -9,7 +9,7 @@ import { Scene, failing, moment } from '../backups.ts';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
 import { prune } from '../../../../packages/cli/src/commands/backup/prune.ts';
-import { eventually } from '../../../harness/wait.ts';
+import { eventually, until } from '../../../harness/wait.ts';
 
 describe('a restore', () => {
   it('reaches every zxid and every moment, also between two chains, and nothing outside the backup', async () => {
