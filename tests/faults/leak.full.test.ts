@@ -124,5 +124,4 @@ test('the doctor and a failed start say that a tree is too large for the memory'
   wrap = limited;
   await ended(await server.launch());
   expect(server.logText()).toContain('out of memory: start it with more memory');
-  console.log(server.logTail());
 }, 600_000);
