@@ -53,8 +53,8 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} makes no progress and refuses clients'
-          description: Its disk is stalled, or it lags its leader by more than syncLimit. Its log names the cause.
+          summary: '{{ $labels.instance }} has a stalled disk'
+          description: A write has made no progress for longer than syncLimit. A member refuses clients meanwhile.
 
       - alert: CorralSnapshotStalled
         expr: snapshot_stall_ms{job="corral"} > 60000

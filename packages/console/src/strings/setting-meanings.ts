@@ -33,8 +33,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'autopurge.purgeInterval':
     '自动清理旧快照和日志的间隔，不带单位时为小时；0 表示关闭。Apache 默认关闭，容易写满磁盘。',
   'history.retainHours': '清理时还会保留这段时间内的快照和日志，总大小不超过 history.maxSizeInMb。',
-  'history.maxSizeInMb':
-    '快照、日志、客户端标签和移到一旁的数据的大小上限。除非数据量过大，服务器会提前生成快照并清理以满足上限。',
+  'history.maxSizeInMb': '快照、日志和客户端标签的大小上限。除非数据量过大，服务器会提前生成快照并清理以满足上限。',
   'autopurge.snapRetainCount': '清理时保留的快照数（连同所需的日志），至少 3 个。未显式配置且卷即将写满时，可以更少。',
   preAllocSize: '日志文件每次预分配的大小。',
   snapCount: '两次快照之间的事务数；实际值会随机减少，最多减半。',
@@ -241,7 +240,8 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'quorum.allowedAddresses':
     '允许连接 quorum 端口和选主端口的来源，与是否认证无关。members：仅限成员地址；IP 和网段列表：额外允许这些地址；any：不限。成员的出站地址与其域名解析结果不同时，必须加入列表。Apache 没有此项。',
   'multiAddress.enabled': '允许一个成员有多个地址。',
-  commitLogCount: '内存中为增量同步保留的事务数，最多 32 MB；落后更多的成员改用快照同步。Apache 默认为 500。',
+  commitLogCount:
+    '内存中为增量同步保留的事务数，默认只限制大小，最多 32 MB；落后更多的成员改用快照同步。Apache 默认为 500。',
   forceSnapshotSync: 'Leader 总是用全量快照同步成员，用于测试。',
   setAsideDamage: '数据损坏的成员把旧数据移到一旁，再从其他成员同步；false 表示拒绝启动。',
   'leader.epochTxnsMax': '每个 epoch 的事务数上限，达到后进入新的 epoch；zxid 计数器最大为 4294967295。',

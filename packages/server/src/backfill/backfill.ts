@@ -14,7 +14,7 @@ import { supply } from './supply.ts';
 import type { Member } from './supply.ts';
 import { Interrupted, Transfer } from './transfer.ts';
 
-const pollMs = 200;
+const pollMs = 500;
 const backoffMs = { min: 1000, max: 600_000 };
 
 export class Backfill {

@@ -109,7 +109,7 @@ const storage = {
       'history.maxSizeInMb',
       integer({ unit: 'MiB' }),
       undefined,
-      'Size limit of snapshots, logs, client labels and set-aside data. Snapshots and purges come early enough to ' +
+      'Size limit of snapshots, logs and client labels. Snapshots and purges come early enough to ' +
         'meet it, unless the tree is too large.',
       { fallbackText: '10240, or a tenth of the disk if that is less' },
     ),

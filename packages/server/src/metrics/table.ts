@@ -36,7 +36,7 @@ export const gauges = {
   min_client_response_size: 'Bytes of the smallest reply.',
   outstanding_tls_handshake: 'TLS handshakes in progress.',
   auth_failed_count: 'Authentications that failed.',
-  stalled: '1 while clients are refused because the disk is stalled, or the server lags too far behind its leader.',
+  stalled: '1 while the disk is stalled. A member then refuses clients, unless it is the only voter.',
   disk_stall_ms: 'Time for which a write to the transaction log or an epoch file has made no progress.',
   snapshot_stall_ms: 'Time for which a snapshot write has made no progress.',
   log_pending_bytes: 'Bytes of transactions that wait for the local disk.',
@@ -45,7 +45,7 @@ export const gauges = {
   non_mtls_remote_conn_count: 'Connections from other machines without a client certificate.',
   non_mtls_local_conn_count: 'Connections from this machine without a client certificate.',
   history_reach_seconds: 'Age of the oldest state that the snapshots and logs can rebuild. Not in Apache.',
-  history_bytes: 'Disk space of snapshots, logs, client labels and set-aside data. Not in Apache.',
+  history_bytes: 'Disk space of snapshots, logs and client labels. Not in Apache.',
   history_limit_bytes: 'The limit of history_bytes, from history.maxSizeInMb and the free space. Not in Apache.',
   set_aside_bytes: 'Disk space of the directories damaged-*, differing-* and discarded-*. Not in Apache.',
   disk_space_low:

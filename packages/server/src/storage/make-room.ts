@@ -16,11 +16,13 @@ import { promised } from './task.ts';
 
 /** Room for the epoch files and a new log. */
 const startBytes = 512 << 10;
+/** Room for the log until the first snapshot is written. */
+const leadBytes = 4 << 20;
 
 /** True if the server lacks room for its first writes, or for a snapshot that is due. */
 const isFull = ({ snapVolume, logVolume = snapVolume }: DiskUsage, plan: DiskPlan): boolean =>
   Math.min(snapVolume.freeBytes, logVolume.freeBytes) < startBytes ||
-  (plan.tailBytes >= plan.intervalBytes && !plan.hasRoomForSnapshot);
+  (plan.tailBytes >= plan.intervalBytes && (!plan.hasRoomForSnapshot || plan.spareBytes < leadBytes));
 
 /** The caller must hold the lock of the data directories. Returns the usage afterward. */
 export async function makeRoom(settings: LiveSettings, options: ReplicaOptions, logger: Logger): Promise<DiskUsage> {
