@@ -60,6 +60,8 @@ export const parts = {
   'differential-configurations': { tier: 'ci', paths: ['tests/compat/configurations/'] },
   apache: { tier: 'ci', paths: under('tests/compat', 'disk/ bounds/ security/') },
   'apache-mixed': { tier: 'ci', paths: ['tests/compat/mixed-ensemble/'] },
+  // Its rows mostly wait, so its three files overlap.
+  'bad-days': { tier: 'full', paths: ['tests/compat/bad-days/'] },
   clients: { tier: 'ci', paths: under('tests/compat', 'clients/ recipes/') },
   systems: { tier: 'full', paths: ['tests/compat/systems/'] },
   'systems-applications': { tier: 'full', paths: under('tests/compat/systems', 'restore/ discovery/') },

@@ -71,6 +71,8 @@ export class Server {
   kind: string;
   settings: Settings;
   properties: readonly string[];
+  /** In addition to the environment of this process. */
+  env: Readonly<Record<string, string>> = {};
   /** The `server.N` lines of an ensemble. */
   lines: readonly string[] = [];
   /** 0 for a standalone server. */
@@ -155,7 +157,11 @@ export class Server {
     const [command, args] = this.#options.wrap?.(plain, this) ?? plain;
     this.#logStart = this.logText(0).length;
     const log = openSync(this.logFile, 'a');
-    this.child = start(command, args, { cwd: this.dir, stdio: ['ignore', log, log] });
+    this.child = start(command, args, {
+      cwd: this.dir,
+      env: { ...process.env, ...this.env },
+      stdio: ['ignore', log, log],
+    });
     closeSync(log);
     return this.child;
   }
