@@ -103,7 +103,8 @@ export type LifeKey =
   | 'again'
   | 'fullAgain'
   | 'failOver'
-  | 'worstFailOver';
+  | 'worstFailOver'
+  | 'slowFailOver';
 
 /** Report rows for the startup time, memory use and recovery time of a standalone server. */
 const standaloneLife: readonly LifeRow[] = [
@@ -127,6 +128,7 @@ const ensembleLife: readonly LifeRow[] = [
   { key: 'fullAgain', name: 'resident memory of all after that', unit: 'MB', limit: undefined },
   { key: 'failOver', name: 'fail-over: leader killed to first write accepted, median', unit: 's', limit: 0.7 },
   { key: 'worstFailOver', name: 'fail-over, the worst of a round', unit: 's', limit: undefined },
+  { key: 'slowFailOver', name: 'fail-over with fsyncs of 500 ms', unit: 's', limit: 1.25 },
 ];
 
 /** One comparison: the number of servers of each kind, their load, and the expectation for Corral. */

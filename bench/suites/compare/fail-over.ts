@@ -2,6 +2,7 @@
 // The client keeps trying a write on every surviving server, without waiting for earlier attempts to finish.
 
 import { errorCodes } from '@corral/protocol';
+import { withSlowDisks } from '../../../tests/harness/slow-disk.ts';
 import { until } from '../../../tests/harness/wait.ts';
 import { ControlLink } from '../../generator/control.ts';
 import { createFrame, setFrame } from '../../generator/requests.ts';
@@ -14,8 +15,8 @@ const knockTimeoutMs = 5000;
 /** Pause between restarting the killed server and killing the next leader. */
 const settleMs = 1000;
 
-/** Kills the leader repeatedly. Returns, for each kill, the seconds until a write was accepted. */
-export async function failOvers(servers: Servers, times: number): Promise<number[]> {
+/** Kills the leader repeatedly, and returns the seconds until a write was accepted. `syncMs` needs `prepareSlowDisk`. */
+export async function failOvers(servers: Servers, times: number, syncMs = 0): Promise<number[]> {
   const { ensemble } = servers;
   const control = await ControlLink.open(ensemble.member(1).port, knockTimeoutMs);
   await control.createAll([createFrame(path)]);
@@ -24,10 +25,12 @@ export async function failOvers(servers: Servers, times: number): Promise<number
   for (let round = 0; round < times; round++) {
     await pause(settleMs);
     const leader = await ensemble.leader();
-    const survivors = ensemble.others(leader).map(({ port }) => port);
+    const survivors = ensemble.others(leader);
+    const ports = survivors.map(({ port }) => port);
     const killedAt = performance.now();
     const gone = leader.stop('SIGKILL');
-    seconds.push(((await firstWrite(survivors)) - killedAt) / 1000);
+    const acceptedAt = await withSlowDisks(syncMs > 0 ? survivors : [], { syncMs }, () => firstWrite(ports));
+    seconds.push((acceptedAt - killedAt) / 1000);
     await gone;
     await servers.start('/', [leader]);
   }

@@ -16,7 +16,7 @@ import { nameOf } from './cases.ts';
 import type { BenchCase } from './cases.ts';
 import { buildEtcd } from './etcd.ts';
 import { checkOpenFiles, machineFacts, machineWarnings } from './machine.ts';
-import { measureCase, measureFailOver, measureLife, warmUp, warmUpCase } from './measure.ts';
+import { measureCase, measureFailOver, measureLife, measureSlowFailOver, warmUp, warmUpCase } from './measure.ts';
 import type { LifeRun } from './measure.ts';
 import { pairsMin } from './pairs.ts';
 import { planOf, usage } from './plan.ts';
@@ -95,6 +95,7 @@ async function measureAll(plan: Plan): Promise<Runs> {
     await withAll(inTurn(start, subjects), (all) => measureCases(plan, plan.rounds / starts, all, runs));
   if (plan.life) await measureLives(plan, measureLife, plan.znodes);
   if (plan.kills > 0) await measureLives(plan, measureFailOver, plan.kills);
+  if (plan.kills > 0) await measureLives(plan, measureSlowFailOver, 1);
   return runs;
 }
 

@@ -2,6 +2,7 @@
 
 import { program } from '../../../tests/harness/places.ts';
 import { run } from '../../../tests/harness/process.ts';
+import { prepareSlowDisk } from '../../../tests/harness/slow-disk.ts';
 import { cpuSeconds, residentBytes } from '../../generator/proc.ts';
 import { pause } from '../../generator/run.ts';
 import type { LoadResult } from '../../generator/run.ts';
@@ -112,6 +113,13 @@ export async function measureFailOver(servers: Servers, times: number): Promise<
   await servers.start();
   const taken = spread(await failOvers(servers, times));
   return taken === undefined ? {} : { failOver: taken.median, worstFailOver: taken.max };
+}
+
+/** The same on slow disks, where the number of consecutive fsyncs decides. */
+export async function measureSlowFailOver(servers: Servers, times: number): Promise<LifeRun> {
+  for (const member of servers.ensemble.members) await prepareSlowDisk(member);
+  await servers.start();
+  return { slowFailOver: spread(await failOvers(servers, times, 500))!.median };
 }
 
 export const fill = (servers: Servers, znodes: number): Promise<LoadResult> =>

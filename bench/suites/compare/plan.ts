@@ -20,7 +20,8 @@ const pairs = pairsMin + 1;
 
 export const usage = `npm run bench -- [compare] [options]
   --ensemble N    N servers of each kind (3, 5 or 7) as an ensemble, all on this machine, instead of one; clients spread
-                  over them; CPU time and memory are those of all; also measures fail-over
+                  over them; CPU time and memory are those of all; also measures fail-over, and once a round with
+                  fsyncs of 500 ms, which needs a C compiler
   --tls           mutual TLS 1.3 for clients and between members; fewer cases, one of them amid 10,000 handshakes a minute
   --large         other cases: values of 1 and 16 kB, 10,000 connections, 100,000 watches, 10,000 children
   --etcd          other cases, with etcd as a third server; needs Go
