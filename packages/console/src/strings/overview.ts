@@ -64,6 +64,7 @@ export const checks = strings({
   clock: ['Clock', '时钟'],
   writes: ['Writes', '写入'],
   security: ['Security', '安全'],
+  treeSize: ['Tree size', '数据树大小'],
   crowds: ['Node sizes', '节点大小'],
   access: ['Access', '访问控制'],
 });
