@@ -144,9 +144,11 @@ export const kinds: Readonly<Record<string, Kind>> = {
   },
 };
 
-/** A server exits when a write fails. If its preallocated log has lasted, it is killed. */
+/** When a write fails, Corral waits for room, and Apache exits. A server whose preallocated log has lasted is killed. */
 async function recover(cluster: Cluster, victim: Server): Promise<void> {
-  await until(() => !victim.running, { timeoutMs: 5000 }).catch(() => victim.stop('SIGKILL'));
+  const hasFailed = () => !victim.running || victim.logText().includes('waits for room');
+  await until(hasFailed, { timeoutMs: 5000 }).catch(() => victim.stop('SIGKILL'));
   await cluster.freeDisk();
+  if (victim.running) return;
   await victim.launch();
 }
