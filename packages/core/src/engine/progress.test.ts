@@ -140,6 +140,17 @@ describe('a slow member', () => {
     expectRecovery(cluster);
   });
 
+  test('hands over also if its clients write one value at a time', () => {
+    const { cluster, leader, writer } = started();
+    leader.isDiskHeld = true;
+    do {
+      write(writer);
+      cluster.pass(1);
+    } while (writer.replies().length > 0);
+    cluster.pass(2 * tickMs);
+    expect([writer.replies().length, logged(leader, 'held back a quorum')]).toEqual([1, 1]);
+  });
+
   test.each(['follower', 'observer', 'all'] as const)('causes no election and fills no queue: %s', (role) => {
     const world = started();
     const { cluster, nodes, leader, writer } = world;
