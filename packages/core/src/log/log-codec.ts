@@ -16,7 +16,7 @@ export const logHeaderBytes = 16;
 /** Checksum (8) and length (4) in front of a payload. */
 export const recordPrefixBytes = 12;
 /** Zeros after the last record of a finished log. Other readers take them for its end, as in Apache's padded logs. */
-export const logEndBytes: number = recordPrefixBytes;
+export const logEndBytes = 12;
 /** The last byte of every log record. It reads as zero if the record's last page never reached the disk. */
 export const endOfRecord = 0x42;
 

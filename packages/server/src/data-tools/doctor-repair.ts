@@ -160,7 +160,7 @@ class RepairPlan {
   #truncateLog(facts: RefusalFacts): boolean {
     const { file, offset = 0 } = facts;
     const later = this.#logsAfter(file);
-    this.#recordLoss(facts, this.#extent(file, later));
+    this.#recordLoss(facts, this.#extent(file, later, facts.lostFrom));
     // Quarantine the newest log first, so that an interruption never leaves a gap in the history.
     for (const log of later.reverse()) this.#moveAside(log);
     if (offset <= logHeaderBytes) this.#moveAside(file);
@@ -185,13 +185,13 @@ class RepairPlan {
   }
 
   /** Describes the upper bound of the loss: the last zxid that is still readable. */
-  #extent(file: string, later: readonly string[]): string {
+  #extent(file: string, later: readonly string[], lostFrom = 1): string {
     let last = 0;
     for (const log of [file, ...later]) {
       const facts = inspectLog(this.#files, log);
       last = Math.max(last, facts.last ?? 0, this.#lastZxidAfterDamage(log));
     }
-    return last === 0 ? 'to the end of the log' : `to ${formatZxid(last)}, the last one that is readable`;
+    return last < lostFrom ? 'to the end of the log' : `to ${formatZxid(last)}, the last one that is readable`;
   }
 
   #lastZxidAfterDamage(file: string): number {

@@ -45,7 +45,6 @@ const words = {
   mntr: everyone(text.mntr),
   /** A Corral extension that lists client names. Adding them to `cons` would break its parsers. */
   name: local(clientNames),
-  /** ZooKeeper's manual specifies no response in an error state. A lag is none: the quorum may need this server. */
   ruok: always(everyone(() => ['imok'])),
   srst: local((facts) => {
     facts.resetServerStats();

@@ -378,7 +378,8 @@ const timingParts = (
 });
 
 function adviceFor(reason: string): string {
-  if (/ENOSPC|EDQUOT/.test(reason)) return '; free some space and start again, everything acknowledged is on the disk';
+  if (/ENOSPC|EDQUOT/.test(reason))
+    return '; free some space and start again (a member retries by itself), everything acknowledged is on the disk';
   if (/EIO|EROFS/.test(reason)) return '; check the disk, then `corral doctor --data-dir`, before starting again';
   return '';
 }

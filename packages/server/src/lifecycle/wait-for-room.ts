@@ -30,8 +30,8 @@ export class RoomWait {
     const before = await free();
     logger.error(
       { freeBytes: Math.min(...before), backoffMs: this.#backoffMs },
-      'the data volume is full, and this member waits for room: enlarge the volume, delete other files, or check any ' +
-        `set-aside data and run \`${purgeAsideCommand(config)}\``,
+      'the data volume is full, and this member waits for room: enlarge the volume or delete other files. If the other ' +
+        `members have a leader, you can also check any set-aside data and run \`${purgeAsideCommand(config)}\``,
     );
     logger.flush();
     for (let waited = 0; waited < this.#backoffMs && !isStopped; waited += pollMs) {

@@ -46,7 +46,7 @@ export const gauges = {
   non_mtls_local_conn_count: 'Connections from this machine without a client certificate.',
   history_reach_seconds: 'Age of the oldest state that the snapshots and logs can rebuild. Not in Apache.',
   history_bytes: 'Disk space of snapshots, logs and client labels. Not in Apache.',
-  history_limit_bytes: 'The limit of history_bytes, from history.maxSizeInMb and the free space. Not in Apache.',
+  history_limit_bytes: 'The limit of history_bytes, from history.maxSizeInMb. Not in Apache.',
   set_aside_bytes: 'Disk space of the directories damaged-*, differing-* and discarded-*. Not in Apache.',
   disk_space_low:
     '1 if a data volume has under 20 % and under 20 GiB free, or no space for two snapshots, else 0. Not in Apache.',

@@ -1,4 +1,4 @@
-// Indexes the logs in the background, so that the first search after an accident is quick. A round ends as soon as
+// Indexes the logs in the background, so that the first search after an accident is quick. A round is short while
 // the server is busy; a search builds what is still missing.
 
 import { join } from 'node:path';
@@ -12,6 +12,8 @@ import { cachesOf, lastLoggedOf } from './committed-log.ts';
 import { timeShare } from '../util/time-share.ts';
 
 const intervalMs = { usual: 2000, afterError: 60_000 };
+/** Bulk work gets a fifth of a busy thread, so indexing takes about a hundredth. */
+const busyRoundMs = 100;
 
 /** Returns a function that stops the indexing. */
 export function startIndexing(host: EngineHost, logger: Logger): () => void {
@@ -55,10 +57,12 @@ class Indexing {
       for (const name of (await readdir(dir).catch(unlessMissing)) ?? [])
         if (isIndexName(name) && !needed.has(join(dir, name))) await rm(join(dir, name), { force: true });
     const isCurrent = (): boolean => !this.#signal.aborted && cachesOf(this.#host).reader === reader;
+    const deadline = performance.now() + busyRoundMs;
+    const hasTime = (): boolean => !timeShare.isBusy || performance.now() < deadline;
     for (const file of files.reverse()) {
-      if (file.zxid > upTo || this.#indexed.get(file.path)! >= upTo || (timeShare.isBusy && !file.isFinished)) continue;
+      if (file.zxid > upTo || this.#indexed.get(file.path)! >= upTo) continue;
       let isComplete = true;
-      const blocks = await reader.fileReader.index(file, upTo, () => (isComplete = isCurrent() && !timeShare.isBusy));
+      const blocks = await reader.fileReader.index(file, upTo, () => (isComplete = isCurrent() && hasTime()));
       if (!isComplete || !isCurrent()) return;
       this.#indexed.set(file.path, file.isFinished && (blocks.at(-1)?.last ?? 0) < upTo ? Infinity : upTo);
     }

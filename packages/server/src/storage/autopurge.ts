@@ -133,6 +133,7 @@ export class Autopurge {
       return Math.abs((now[volume]?.freeBytes ?? 0) - before) > before * poll.freeShare;
     });
     if (hasChanged || performance.now() - this.#measuredAt >= poll.measureMs) this.#budget.check();
+    this.#reportAsides();
     this.#polling?.refresh();
   }
 
@@ -145,11 +146,10 @@ export class Autopurge {
       return logger.warn({ files }, 'disk space is low: old snapshots and logs deleted');
     if (files > 0) return logger.info({ files }, 'old snapshots and logs deleted');
     this.#purgeLabels(event.plan?.logsFrom);
-    this.#reportAsides();
     const volume = this.#volume;
     if (volume?.isLow !== true || performance.now() - this.#warnedAt < warningIntervalMs) return;
     this.#warnedAt = performance.now();
-    this.#reportAsides('again');
+    this.#asidesReported = 0;
     const advice = event.plan === undefined ? 'enable autopurge.purgeInterval' : 'delete other files';
     logger.warn(
       { directory: volume.dir, freeBytes: volume.freeBytes, usedPercent: volume.usedPercent },
@@ -157,10 +157,12 @@ export class Autopurge {
     );
   }
 
-  /** Warns at startup, and of each new directory. */
-  #reportAsides(when?: 'again'): void {
-    const [{ asides }, { logger, settings }] = [this.#usage, this.#parts];
-    if (asides.length > (when === 'again' ? 0 : this.#asidesReported))
+  /** Warns after startup, of each new directory, and with each warning of low space. */
+  #reportAsides(): void {
+    const [{ asides }, { logger, settings, host }] = [this.#usage, this.#parts];
+    // Until a member serves, the ensemble may need that data to recover.
+    if (!host.engine.isServing) return;
+    if (asides.length > this.#asidesReported)
       logger.warn(
         { directories: asides.length, newest: asides.at(-1)!.name, bytes: asideBytes(asides) },
         'set-aside data may be the only copy of some writes, so the server never deletes it: check it, then run ' +

@@ -2,7 +2,8 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
-import { Purger } from '@corral/server';
+import { isSetAside } from '@corral/core';
+import { NodeFiles, Purger } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
@@ -50,6 +51,11 @@ export function registerPurge(program: Command, context: Context): void {
         );
       else if (files.length > 0)
         warn(context, `purge ignores history.retainHours: history and undo will reach back only ${keep} snapshots`);
+      if (files.length > 0 && isAside && isSetAside(new NodeFiles(), dirs.snapDir))
+        warn(
+          context,
+          'THIS IS ALL THE DATA OF THIS MEMBER. If the others have no leader, keep it and run `corral cluster recover`',
+        );
       const wanted = flags.dryRun !== true && files.length > 0;
       if (wanted && !(await confirmed(context, globals, `Delete ${what}`))) return;
       if (wanted) await (isAside ? purger.removeSetAside(files) : purger.run());
