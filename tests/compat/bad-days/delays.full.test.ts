@@ -46,13 +46,15 @@ badDay("the leader's disk hangs", {
 
 badDay("the leader's disk is slower than the writes", {
   layout: 'ensemble',
-  async provoke(day) {
-    const [count, bytes] = [100, mb / 2];
-    const began = performance.now();
-    await withSlowDisks([day.servers.leader], { bytesPerSecond: bytes }, () => day.write('follower', { count, bytes }));
-    // The slow disk needs a second for each write.
-    if (performance.now() - began > (count * 1000) / 2) day.losses.add('pace of the healthy majority');
-  },
+  exception: { condition: "the leader's log", loses: [connectionOf('leader')] },
+  provoke: (day) =>
+    withSlowDisks([day.servers.leader], { bytesPerSecond: mb / 2 }, async () => {
+      const began = performance.now();
+      await day.write('follower', { count: 100, bytes: mb / 2 });
+      // Half of what the slow disk needs.
+      if (performance.now() - began > 50_000) day.losses.add('pace of the healthy majority');
+      await sleep(syncLimitMs);
+    }),
 });
 
 badDay("an observer's link is slower than the writes", {
