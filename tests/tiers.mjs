@@ -73,6 +73,12 @@ export const parts = {
   faults: { tier: 'ci', paths: ['tests/faults/'] },
   docs: { tier: 'ci', paths: ['tests/integration/docs/', 'packages/site/'], reads: docs, shared: true },
   'simulation-seeds': { tier: 'ci', paths: ['tests/simulation/campaign/campaign.'] },
+  'simulation-starts': {
+    tier: 'ci',
+    paths: ['tests/simulation/starts/'],
+    reads: ['tests/simulation/mutants/'],
+    shared: true,
+  },
   simulation: {
     tier: 'ci',
     paths: [

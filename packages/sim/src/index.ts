@@ -4,12 +4,15 @@
 export { checkKnobs, reproduction, runSeed, seedLine } from './run/seed.ts';
 export type { SeedOptions } from './run/seed.ts';
 export type { RunReport } from './run/random-run.ts';
+export { similarSeeds } from './run/similar-seeds.ts';
 // Minimization of a failing run.
 export { shrink, reportShrunk } from './run/shrink.ts';
 export type { Shrunk } from './run/shrink.ts';
 // Repeats a run once per disk operation, with a power loss right after that operation.
 export { crashPoints } from './run/crash-points.ts';
 export type { CrashPoint } from './run/crash-points.ts';
+// Starts of three voters from every combination of disk states.
+export { allStarts, runStart } from './starts/starts.ts';
 // Coverage points: named situations that random runs must reach.
 export { marks } from './ghost/coverage-points.ts';
 export type { Mark } from './ghost/coverage-points.ts';

@@ -20,7 +20,7 @@ it('the corpus breaks no rule, and reaches most coverage points', () => {
 it.each([
   ['the disk budget delays an append under a short syncLimit', 47045371],
   ['a triggered write is pending when the clients become idle', 47059124],
-  ['a slow epoch write extends initLimit', 47023515],
+  ['a delayed LEADERINFO extends initLimit', 47023515],
   ['a delayed snapshot fsync begins after the healing', 44010882],
   ['a leader holds a large proposal that it has not sent yet', 46004262],
 ])('no rule breaks when %s', (_, seed) => {

@@ -1,11 +1,11 @@
 // npm run sim:mutants: records in each patch of packages/sim/mutants a seed whose random run finds the defect, and rewrites
-// the table in docs/simulation-mutants.md. A recorded seed that still works stays.
+// the table in docs/simulation-mutants.md. A recorded seed that still works stays; otherwise similar seeds come first.
 //
 //   npm run sim:mutants -- [--mutant A14]... [--seeds 40000] [--jobs 2]
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { runSeed } from '@corral/sim';
+import { runSeed, similarSeeds } from '@corral/sim';
 import { readOptions } from '../../harness/options.ts';
 import { asset } from '../../harness/places.ts';
 import { SeedWorker, share } from '../campaign/pool.ts';
@@ -18,6 +18,7 @@ const values = readOptions(import.meta.url, {
   jobs: { type: 'string', default: `${availableParallelism()}` },
 });
 
+let rank: ReturnType<typeof similarSeeds> | undefined;
 const lab = new MutantLab();
 await share(values.mutant, Number(values.jobs), record).finally(() => lab.close());
 writeTable();
@@ -25,8 +26,7 @@ writeTable();
 async function record(name: string): Promise<void> {
   const { seed, mustBreak } = describeMutant(name);
   const worker = new SeedWorker(await lab.make(name));
-  const found =
-    (await hunt(worker, mustBreak, seed, seed + 1)) ?? (await hunt(worker, mustBreak, 1, Number(values.seeds) + 1));
+  const found = await hunt(worker, mustBreak, candidates(seed));
   await worker.close();
   if (found === undefined) {
     process.exitCode = 1;
@@ -37,12 +37,21 @@ async function record(name: string): Promise<void> {
   console.log(`${name}: seed ${found.seed}, ${ruleOf(found.message)}`);
 }
 
+function* candidates(recorded: number): Iterable<number> {
+  const count = Number(values.seeds);
+  if (Number.isNaN(recorded)) return yield* Array.from({ length: count }, (_, i) => i + 1);
+  yield recorded;
+  yield* (rank ??= similarSeeds(Math.max(count, 40_000)))(recorded).slice(0, count);
+}
+
 /** The first run that breaks `rule` (any, if it is empty) with the mutant, and none without it. */
-async function hunt(worker: SeedWorker, rule: string, from: number, to: number): Promise<Violation | undefined> {
-  const first = (await worker.run({ from, to, stopsAtFirst: true })).found.at(0);
-  if (first === undefined) return undefined;
-  const isWanted = rule === '' || ruleOf(first.message) === rule;
-  return isWanted && runSeed(first.seed).verdict === 'pass' ? first : hunt(worker, rule, first.seed + 1, to);
+async function hunt(worker: SeedWorker, rule: string, seeds: Iterable<number>): Promise<Violation | undefined> {
+  for (const seed of seeds) {
+    const found = (await worker.run({ from: seed, to: seed + 1 })).found.at(0);
+    if (found === undefined || (rule !== '' && ruleOf(found.message) !== rule)) continue;
+    if (runSeed(seed).verdict === 'pass') return found;
+  }
+  return undefined;
 }
 
 function writeTable(): void {

@@ -14,6 +14,7 @@ import { Ghost } from '../ghost/ghost.ts';
 import type { ServerView } from '../ghost/ghost.ts';
 import { checkKept } from './kept-history.ts';
 import * as proposals from './proposals.ts';
+import { SetAside } from './set-aside.ts';
 import * as state from './state.ts';
 import { WireAuditor } from './wire.ts';
 
@@ -26,6 +27,7 @@ export class Auditor {
   readonly wire: WireAuditor;
   afterStep: ((sid: number, machine: Machine) => void) | undefined;
   readonly #disks = new Map<number, SimDisk>();
+  readonly #asides = new Map<number, SetAside>();
   readonly #knownSnapshots = new Map<number, Set<number>>();
   /** Each server's acceptedEpoch and currentEpoch at the last check, by server id. */
   readonly #knownEpochs = new Map<number, { readonly accepted: number; readonly current: number }>();
@@ -63,6 +65,7 @@ export class Auditor {
     };
     this.ghost.servers.set(sid, view);
     this.#disks.set(sid, disk);
+    this.#asides.set(sid, new SetAside(this.ghost, view, disk));
     this.#knownSnapshots.set(sid, new Set());
     this.#judge(view);
     const watcher: DiskWatcher = {
@@ -75,7 +78,10 @@ export class Auditor {
 
   #judge(view: ServerView): void {
     view.history.added = (txn, previous) => proposals.becameDurable(this.ghost, view, txn, previous);
-    view.history.shrunk = (txns) => state.removed(this.ghost, view, txns);
+    view.history.shrunk = (txns) => {
+      state.removed(this.ghost, view, txns);
+      this.#asides.get(view.sid)!.removed(txns);
+    };
   }
 
   started(sid: number, last: number): void {
@@ -138,6 +144,7 @@ export class Auditor {
 
   damaged(sid: number): void {
     this.ghost.server(sid).isDamaged = true;
+    this.#asides.get(sid)!.forget();
   }
 
   /** Checks a server's role and applied state after it has handled an input. */
@@ -159,6 +166,7 @@ export class Auditor {
     else if (!this.#serving.has(sid)) {
       this.#serving.add(sid);
       checkKept(this.ghost, sid, this.#disks.get(sid)!);
+      this.#asides.get(sid)!.check();
     }
     const { electsBy } = machine;
     if (electsBy !== undefined) configs.checkElectorate(this.ghost, view, electsBy);
@@ -193,6 +201,7 @@ export class Auditor {
     change();
     // Reading `last` rescans and checks the disk: during TRUNC and recovery, every intermediate state must be valid.
     if (view.committedAtTrunc !== undefined || !view.isUp) void view.history.last;
+    this.#asides.get(view.sid)!.changed(path);
     if (view.isUp) this.#pendingLooks.add(view);
   }
 

@@ -76,6 +76,10 @@ export class LearnerSync {
 
   #proposed(zxid: number): void {
     if (this.#stage === 'before') this.#txns++;
+    this.#ghost.mark(
+      'TRUNC and a DIFF across an epoch',
+      this.#stage === 'before' && this.#sync === 'trunc' && counterOfZxid(zxid) === 1,
+    );
     this.#owed.add(zxid);
     this.#ghost.mark('a proposal between NEWLEADER and UPTODATE', this.#stage === 'accepting');
   }

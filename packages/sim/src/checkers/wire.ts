@@ -77,7 +77,10 @@ export class WireAuditor implements NetworkWatcher {
     };
     const fromLeader = (packet: QuorumPacket, name: PacketName, end: number): void => {
       this.#count(name, leader.sid, learner.sid);
-      if (name === 'trunc' || name === 'snap') truncationRequested(this.ghost, learner, learning.epoch);
+      if (name === 'trunc' || name === 'snap') {
+        learner.cutBy = name;
+        truncationRequested(this.ghost, learner, learning.epoch);
+      }
       this.#fromLeader(leader, learning, packet, name, end);
       learning.fromLeader(name, packet);
       notify(packet, name, true);

@@ -26,6 +26,7 @@ export interface ClusterOptions {
   readonly kind: MachineKind;
   readonly seed?: number;
   readonly knobs?: Knobs;
+  readonly auditor?: Auditor;
   readonly scheduler?: (random: Random) => Scheduler;
   /** Receives the log lines of the run. */
   readonly note?: (line: string) => void;
@@ -41,7 +42,7 @@ export class Cluster implements World {
   readonly knobs: Knobs;
   readonly config: EnsembleConfig;
   readonly kind: MachineKind;
-  readonly auditor = new Auditor();
+  readonly auditor: Auditor;
   readonly nodes = new Map<number, SimNode>();
   /** Servers whose configuration file was changed by hand. */
   readonly manualConfigs = new Map<number, EnsembleConfig>();
@@ -53,6 +54,7 @@ export class Cluster implements World {
   constructor(options: ClusterOptions) {
     const { kind, seed = 1, knobs = plainKnobs } = options;
     this.seed = seed;
+    this.auditor = options.auditor ?? new Auditor();
     this.kind = kind;
     this.knobs = knobs;
     this.#note = options.note;

@@ -1,7 +1,9 @@
 // The delays that the simulator has injected into one disk.
 
-/** An epoch and its copy: for each a create, a write, an fsync, a rename and an fsync of the directory. */
+/** An epoch and its copy as new files: for each a create, a write, an fsync, a rename and an fsync of the directory. */
 const epochWriteOperations = 10;
+/** In place: one step writes both, and one syncs both. */
+const overwriteOperations = 2;
 
 export class DiskDelays {
   /** The longest delay of a write of acceptedEpoch, or of the operations that it waited for. */
@@ -10,8 +12,8 @@ export class DiskDelays {
   #sumMs = 0;
   #operationsLeft = 0;
 
-  epochWriteBegins(): void {
-    this.#operationsLeft = epochWriteOperations;
+  epochWriteBegins(how: 'inPlace' | 'asNewFiles'): void {
+    this.#operationsLeft = how === 'inPlace' ? overwriteOperations : epochWriteOperations;
   }
 
   add(ms: number): void {

@@ -3,13 +3,18 @@
 import { RecoveryRefused } from '@corral/core';
 import { NodeClock } from '../base/clock.ts';
 import { CrashSignal, DiskError, SimDisk } from '../disk/disk.ts';
+import type { SimEvent } from '../events.ts';
 import type { Place } from '../network/network.ts';
 import type { Connection, End, NetPort } from '../network/pipe.ts';
 import { dataDir, initializeFile, nameOf } from '../base/addresses.ts';
 import { DiskDelays } from './disk-delays.ts';
 import { SimProcess } from './process.ts';
 import type { Ending, ProcessOwner } from './process.ts';
+import { temporaryFiles } from './storage.ts';
 import type { World } from './world.ts';
+
+/** How long a server whose volume is full waits before it starts again. */
+const roomWaitMs = 1000;
 
 export class SimNode implements Place, ProcessOwner {
   readonly sid: number;
@@ -24,6 +29,9 @@ export class SimNode implements Place, ProcessOwner {
   hasInjectedDamage = false;
   /** True if the server's configuration file lists no members. */
   isStandalone = false;
+  /** The limit on the tree, from the next start on; 0 for none. */
+  treeBytesMax = 0;
+  #restart: SimEvent | undefined;
   starts = 0;
   diskDelayMs = 0;
   readonly diskDelays = new DiskDelays();
@@ -52,6 +60,7 @@ export class SimNode implements Place, ProcessOwner {
   /** Starts a process from the data on disk. Returns false if it fails to start. */
   start(): boolean {
     if (this.state === 'up') return true;
+    this.#restart?.cancel();
     this.starts++;
     this.#world.trace.number(0x5000 + this.sid);
     // Drops unsynced data that a failed fsync has garbled: the ensemble may not tolerate one more corrupt server.
@@ -73,6 +82,7 @@ export class SimNode implements Place, ProcessOwner {
       asideName: `damaged-${this.starts}`,
       settingAside: (facts?: { readonly problem: string }) => this.#settingAside(facts?.problem),
     };
+    if (this.disk.volumeBytes < Infinity) for (const path of temporaryFiles(this.disk)) this.disk.remove(path);
     const last = process.boot(aside);
     this.#world.network.serverStarted(this.sid);
     this.state = 'up';
@@ -89,9 +99,19 @@ export class SimNode implements Place, ProcessOwner {
     this.ending = { kind: 'halt', reason: error.message };
     this.state = 'down';
     this.#world.auditor.ghost.mark('a server does not start on a failing disk', error instanceof DiskError);
+    this.#awaitRoom(error.message);
     // A disk error justifies a failed start. The next start may succeed.
     if (this.hasInjectedDamage || error instanceof DiskError) return;
     this.#world.auditor.ghost.fail(42, 'crash only', `server ${this.sid} failed to restart: ${error.message}`);
+  }
+
+  /** As `corral server` does, without an operator. */
+  #awaitRoom(reason: string): void {
+    if (this.disk.volumeBytes === Infinity || !reason.includes('ENOSPC')) return;
+    const { queue, auditor } = this.#world;
+    this.#restart = queue.after(roomWaitMs, () =>
+      auditor.ghost.mark('a member restarts after a full volume', this.start()),
+    );
   }
 
   /** Called when a server moves its corrupt data files away. The checkers treat that as a wiped disk. */
@@ -107,10 +127,12 @@ export class SimNode implements Place, ProcessOwner {
 
   /** Kills the process. Unsynced writes stay in the page cache. */
   kill(reason = 'killed'): void {
+    this.#restart?.cancel();
     if (this.state === 'up') this.stopped('kill', reason);
   }
 
   power(reason = 'power failed'): void {
+    this.#restart?.cancel();
     if (this.state === 'up') this.stopped('power', reason);
     else if (this.state === 'down') {
       this.disk.power();
@@ -134,6 +156,7 @@ export class SimNode implements Place, ProcessOwner {
     if (ending === 'power') this.disk.power();
     else this.disk.kill();
     auditor.stopped(this.sid);
+    this.#awaitRoom(reason);
     // Injected faults justify a halt, but never one caused by an internal error.
     const isExplained = (this.hasInjectedDamage || this.disk.faultsStruck > 0) && !reason.startsWith('internal error');
     if (ending === 'halt' && !isExplained) {

@@ -27,6 +27,7 @@ import type {
 } from '@corral/core';
 import type { Zxid } from '@corral/protocol';
 import type { NodeClock } from '../base/clock.ts';
+import type { Random } from '../base/random.ts';
 import type { SimDisk } from '../disk/disk.ts';
 import type { DiskDelays } from './disk-delays.ts';
 import { ClientEnd, Numbers, PeerEnd } from './sockets.ts';
@@ -53,6 +54,7 @@ export interface ProcessOwner {
   readonly diskDelayMs: number;
   readonly diskDelays: DiskDelays;
   readonly isStandalone: boolean;
+  readonly treeBytesMax: number;
   /** Called when the process halts or reaches a crash point. */
   stopped(ending: Ending, reason: string): void;
 }
@@ -72,6 +74,7 @@ export class SimProcess implements EndOwner, Time {
   readonly #configs: ConfigFiles;
   readonly #shell: Shell;
   readonly #threads: SimThreads | undefined;
+  readonly #compactions: Random | undefined;
   readonly #deferred: (() => void)[] = [];
   #isStarting = true;
   /** Queued operations while the disk is stalled; undefined otherwise. */
@@ -83,6 +86,7 @@ export class SimProcess implements EndOwner, Time {
     this.sid = owner.sid;
     this.names = new SimNames(world.queue);
     const { knobs, auditor } = world;
+    if (knobs.compactions > 0) this.#compactions = world.random.stream(`compactor ${owner.sid} ${world.queue.now}`);
     if (knobs.threads > 0)
       this.#threads = new SimThreads(world, this, world.random.stream(`threads ${owner.sid} ${world.queue.now}`));
     this.#storage = new SimStorage(
@@ -94,7 +98,14 @@ export class SimProcess implements EndOwner, Time {
     this.#configs = new ConfigFiles(this.#storage.files, dataDir);
     const disk = new Disk(this.#storage, historyDirs);
     if (knobs.diskBudgetBytes > 0)
-      this.#budget = budgetOf(disk, owner.disk, this, knobs, () => this.input({ kind: 'snapshotDue' }));
+      this.#budget = budgetOf(
+        disk,
+        owner.disk,
+        this,
+        knobs,
+        () => this.input({ kind: 'snapshotDue' }),
+        () => this.machine?.snapshotBytes ?? 0,
+      );
     this.#shell = new Shell({
       disk,
       time: this,
@@ -126,7 +137,7 @@ export class SimProcess implements EndOwner, Time {
   boot(options: Omit<MemberBoot, keyof typeof historyDirs | 'initializeFile'>): Zxid {
     const { kind, knobs, seed } = this.#world;
     const all = { ...historyDirs, initializeFile, ...options };
-    const { isStandalone } = this.#owner;
+    const { isStandalone, treeBytesMax } = this.#owner;
     const emptyState = (): RestoredState => kind.emptyState(this.sid, knobs);
     const recovered = isStandalone
       ? bootStandalone(this.#storage.files, { ...historyDirs, leftEnsemble: () => seed }, emptyState)
@@ -134,7 +145,7 @@ export class SimProcess implements EndOwner, Time {
     const { config, nextConfig } = this.#configs.read(this.#world.configFor(this.sid));
     const isObserver = config.members.get(this.sid)?.role === 'observer';
     const startedAt = this.moment().wall;
-    const setup = { sid: this.sid, config, nextConfig, isObserver, isStandalone, knobs, seed, startedAt };
+    const setup = { sid: this.sid, config, nextConfig, isObserver, isStandalone, treeBytesMax, knobs, seed, startedAt };
     this.machine = kind.create({ ...setup, host: this.#shell, ghost: this.#world.auditor.ghost, recovered });
     run(secureStart(this.#storage, dataDir, recovered.isNew, this.machine, initializeFile), (error) => {
       if (error !== undefined) throw error;
@@ -168,6 +179,11 @@ export class SimProcess implements EndOwner, Time {
     this.#stepped(machine);
   }
 
+  /** Does what the server's timers do: measures the free space, and purges what has expired. */
+  pollVolume(): void {
+    this.whenRunning(() => this.#budget?.purge());
+  }
+
   resume(): void {
     this.isPaused = false;
     for (const input of this.#deferred.splice(0)) input();
@@ -183,8 +199,10 @@ export class SimProcess implements EndOwner, Time {
       } else this.#deferred.push(() => this.input(input));
       return;
     }
-    const { trace } = this.#world;
+    const { trace, knobs, auditor } = this.#world;
     const { machine } = this;
+    if (this.#compactions?.chance(knobs.compactions) === true)
+      auditor.ghost.mark('the compactor moves values', machine?.compact?.() === true);
     trace.number(this.sid);
     trace.text(input.kind);
     machine?.step(stamped(input, this.moment()));

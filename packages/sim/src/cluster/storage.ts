@@ -23,12 +23,12 @@ export class SimStorage extends PlainStorage {
   }
 
   override overwrite(paths: readonly string[], bytes: Uint8Array): Task<boolean> {
-    if (paths[0].endsWith('/acceptedEpoch')) this.#delays.epochWriteBegins();
+    if (paths[0].endsWith('/acceptedEpoch')) this.#delays.epochWriteBegins('inPlace');
     return super.overwrite(paths, bytes);
   }
 
   override create(path: string): Task<NewFile> {
-    if (path.includes('/acceptedEpoch')) this.#delays.epochWriteBegins();
+    if (path.includes('/acceptedEpoch')) this.#delays.epochWriteBegins('asNewFiles');
     const [create, ms] = [super.create(path), this.snapshotDelayMs];
     if (ms === 0 || !path.includes('/snapshot.')) return create;
     this.snapshotDelayMs = 0;
@@ -43,6 +43,10 @@ export class SimStorage extends PlainStorage {
   }
 }
 
+export const temporaryFiles = (disk: SimDisk): string[] =>
+  [...disk.names.keys()].filter((path) => path.endsWith('.tmp'));
+
+/** Set-aside data shows only in the free space. */
 export function usageOf(disk: SimDisk): DiskUsage {
   const measure = (select: (names: string[]) => NamedFile[]): DiskUsage['logs'] =>
     [keptDir, dataDir]
@@ -54,9 +58,12 @@ export function usageOf(disk: SimDisk): DiskUsage {
     snapshots: measure(snapshotsIn),
     logs: measure(logFilesIn),
     labels: [],
-    temporaryBytes: 0,
+    temporaryBytes: temporaryFiles(disk).reduce(
+      (sum, path) => sum + (path.startsWith(`${dataDir}/snapshot.`) ? disk.size(path) : 0),
+      0,
+    ),
     asides: [],
-    snapVolume: { bytes: Infinity, freeBytes: Infinity },
+    snapVolume: { bytes: disk.volumeBytes, freeBytes: disk.freeBytes },
     logVolume: undefined,
   };
 }
@@ -68,6 +75,7 @@ export function budgetOf(
   time: Time,
   knobs: Knobs,
   requestSnapshot: () => void,
+  treeBytes: () => number,
 ): DiskBudget {
   const [keep, bytesMax] = [Math.max(1, knobs.keepSnapshots), knobs.diskBudgetBytes];
   return new DiskBudget({
@@ -76,9 +84,9 @@ export function budgetOf(
     requestSnapshot,
     jitter: 0,
     syncLimitMs: knobs.syncLimitMs,
-    policy: () => ({ keep, keepMin: keep, retainMs: Infinity, bytesMax, paceBytes: bytesMax, logBytesMin: 256 }),
+    policy: () => ({ keep, keepMin: 1, retainMs: Infinity, bytesMax, paceBytes: bytesMax, logBytesMin: 256 }),
     survey: (done) => disk.storage.pause(() => done(undefined, usageOf(files))),
-    treeBytes: () => 0,
+    treeBytes,
     report: () => undefined,
   });
 }

@@ -4,7 +4,7 @@
 
 import type { PlainDisk } from '@corral/core';
 import type { Random } from '../base/random.ts';
-import { SimFile } from './sim-file.ts';
+import { SimFile, sectorBytes } from './sim-file.ts';
 import type { SyncFailure } from './sim-file.ts';
 
 /** The operations that change the disk. A crash can be injected after each. */
@@ -86,6 +86,9 @@ export class SimDisk implements PlainDisk {
   faultsStruck = 0;
   /** True if a failed fsync has left garbage in the page cache. */
   isCacheGarbled = false;
+  /** The size of the volume, and what another program has taken of it. */
+  volumeBytes = Infinity;
+  #neighborBytes = 0;
 
   constructor(random: Random) {
     this.#random = random;
@@ -95,6 +98,11 @@ export class SimDisk implements PlainDisk {
 
   inject(fault: DiskFault): void {
     this.#faults.push(fault);
+  }
+
+  /** Another program fills the finite volume until `freeBytes` are left. With Infinity, it deletes its files. */
+  leaveFree(freeBytes: number): void {
+    this.#neighborBytes = freeBytes === Infinity ? 0 : Math.max(0, this.volumeBytes - this.bytesUsed - freeBytes);
   }
 
   get isLying(): boolean {
@@ -107,7 +115,7 @@ export class SimDisk implements PlainDisk {
   }
 
   heal(): void {
-    this.crashAt = 0;
+    this.crashAt = this.#neighborBytes = 0;
     this.#faults = [];
     this.#armed = undefined;
   }
@@ -153,6 +161,12 @@ export class SimDisk implements PlainDisk {
     return bytes;
   }
 
+  get freeBytes(): number {
+    return this.volumeBytes === Infinity
+      ? Infinity
+      : Math.max(0, this.volumeBytes - this.#neighborBytes - this.bytesUsed);
+  }
+
   exists(path: string): boolean {
     return this.names.has(path);
   }
@@ -177,8 +191,11 @@ export class SimDisk implements PlainDisk {
   write(path: string, offset: number, bytes: Uint8Array): void {
     const file = this.#get(path);
     this.#maybeFail('write', path);
-    const room = this.#room(bytes.length);
-    file.write(offset, room < bytes.length ? bytes.subarray(0, room) : bytes);
+    const room = takeRoom(this.#faults, Math.min(bytes.length, Math.max(0, file.size + this.freeBytes - offset)));
+    // No file system runs out of space inside a sector that exists.
+    const isAtomic = offset + bytes.length <= Math.min(file.size, sectorBytes);
+    if (room === bytes.length) file.write(offset, bytes);
+    else if (!isAtomic) file.write(offset, bytes.subarray(0, room));
     if (room < bytes.length) {
       this.#struck('full');
       throw new DiskError('ENOSPC', path);
@@ -189,7 +206,7 @@ export class SimDisk implements PlainDisk {
   sync(path: string): void {
     const file = this.#get(path);
     this.#maybeFail('sync', path);
-    const failure = this.#syncFailure();
+    const failure = takeSyncFailure(this.#faults);
     if (failure !== undefined) {
       this.#struck('sync');
       this.isCacheGarbled ||= failure === 'garbage';
@@ -344,27 +361,27 @@ export class SimDisk implements PlainDisk {
     this.faultsStruck++;
     this.watcher?.failed(what);
   }
+}
 
-  #syncFailure(): SyncFailure | undefined {
-    const index = this.#faults.findIndex((fault) => fault.kind === 'syncFails');
-    const fault = this.#faults.at(index);
-    if (fault?.kind !== 'syncFails') return undefined;
-    if (fault.skip > 0) {
-      this.#faults[index] = { ...fault, skip: fault.skip - 1 };
-      return undefined;
-    }
-    this.#faults.splice(index, 1);
-    return fault.mode;
+function takeSyncFailure(faults: DiskFault[]): SyncFailure | undefined {
+  const index = faults.findIndex((fault) => fault.kind === 'syncFails');
+  const fault = faults.at(index);
+  if (fault?.kind !== 'syncFails') return undefined;
+  if (fault.skip > 0) {
+    faults[index] = { ...fault, skip: fault.skip - 1 };
+    return undefined;
   }
+  faults.splice(index, 1);
+  return fault.mode;
+}
 
-  #room(wanted: number): number {
-    const index = this.#faults.findIndex((fault) => fault.kind === 'full');
-    const fault = this.#faults.at(index);
-    if (fault?.kind !== 'full') return wanted;
-    const room = Math.min(wanted, fault.bytesLeft);
-    this.#faults[index] = { ...fault, bytesLeft: fault.bytesLeft - room };
-    return room;
-  }
+function takeRoom(faults: DiskFault[], wanted: number): number {
+  const index = faults.findIndex((fault) => fault.kind === 'full');
+  const fault = faults.at(index);
+  if (fault?.kind !== 'full') return wanted;
+  const room = Math.min(wanted, fault.bytesLeft);
+  faults[index] = { ...fault, bytesLeft: fault.bytesLeft - room };
+  return room;
 }
 
 function set(names: Map<string, SimFile>, path: string, file: SimFile | undefined): void {

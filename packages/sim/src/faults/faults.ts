@@ -168,6 +168,17 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     return `${node.name} gets the data of another ensemble`;
   },
   snapshot: ({ cluster, random, node }) => snapshotOnDemand(cluster, node, random.pick([30, 1000])),
+  allSnapshot: ({ cluster, random }) => {
+    for (const node of cluster.nodes.values()) {
+      node.process?.input({ kind: 'snapshotDue' });
+      const hasBegun = snapshotOnDemand(cluster, node, random.pick([100, 1000])) !== undefined;
+      cluster.auditor.ghost.mark(
+        'a leader snapshots while it synchronizes',
+        hasBegun && cluster.leaders.includes(node),
+      );
+    }
+    return 'a snapshot is due on every server';
+  },
   rejoin: ({ cluster, random, node }) => {
     const { network, queue, knobs } = cluster;
     const ms = random.below(knobs.syncLimitMs);
@@ -195,6 +206,12 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     node.disk.inject({ kind: 'syncFails', skip: random.below(4), mode });
     return `an fsync of ${node.name} will fail (${mode})`;
   },
+  epochSyncFails: ({ cluster, random, node }) => {
+    for (const leader of cluster.leaders)
+      for (const sid of cluster.nodes.keys()) cluster.network.reset(leader.sid, sid);
+    node.disk.inject({ kind: 'syncFails', skip: random.pick([0, 0, 1, 2, 3]), mode: 'kept' });
+    return `an fsync of ${node.name} will fail as a new epoch begins`;
+  },
   ioError: ({ random, node, packet }) => {
     const known: readonly (Primitive | 'any')[] = (packet && answers[packet]) ?? primitives;
     const primitive = random.pick(known.filter((each) => each !== 'any'));
@@ -205,6 +222,15 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     const bytesLeft = random.below(400);
     node.disk.inject({ kind: 'full', bytesLeft });
     return `the disk of ${node.name} is full after ${bytesLeft} bytes`;
+  },
+  neighbor: ({ cluster, random, node: { disk, name, process } }) => {
+    if (cluster.knobs.diskBudgetBytes === 0) return undefined;
+    const [freeBytes, ms] = [random.pick([0, 300, 1500, 5000]), random.between(50, 3000)];
+    disk.volumeBytes = 2 ** 30;
+    disk.leaveFree(freeBytes);
+    if (random.chance(70)) process?.pollVolume();
+    cluster.queue.after(ms, () => disk.leaveFree(Infinity));
+    return `another program leaves ${name} ${freeBytes} bytes for ${ms} ms`;
   },
   stuckDisk: ({ cluster, random, node }) => {
     node.process?.holdDisk();

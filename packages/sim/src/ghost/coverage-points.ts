@@ -27,6 +27,8 @@ export const marks = [
   ...['DIFF without transactions', 'DIFF with transactions', 'TRUNC'],
   ...['SNAP', 'an observer gets a DIFF', 'an observer gets a SNAP'],
   'TRUNC over several log files',
+  'TRUNC and a DIFF across an epoch',
+  'a leader snapshots while it synchronizes',
   'SNAP to a server with a history',
   'a learner disconnects during synchronization',
   'a learner joins while proposals are outstanding',
@@ -114,7 +116,7 @@ export const marks = [
   'a client is served read-only',
   'a synchronization cancels a snapshot',
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
-  'fault tornBatch',
+  ...['fault tornBatch', 'fault epochSyncFails'],
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
   // Coverage points for the operator's procedures.
@@ -122,6 +124,15 @@ export const marks = [
   ...['procedure restoreFiles', 'procedure restoreBackup', 'procedure leaveUnattended', 'procedure leaveBehind'],
   ...['a disk hangs while leading', 'a disk hangs while following', 'a disk hangs while observing'],
   'a disk hangs while standalone',
+  ...['procedure growOneVoter', 'procedure loseEpochs', 'procedure shareVolumes', 'procedure leakNodes'],
+  'a slow leader hands over',
+  'a learner serves more than syncLimit behind',
+  'an isolated leader gets a sync after a follower has lagged',
+  'voters wait for an absent one to restore their votes',
+  // Coverage points for finite volumes, set-aside data and the memory of the tree.
+  ...['fault neighbor', 'a server purges for its own writes', 'a member restarts after a full volume'],
+  ...['a cut transaction is set aside', 'a volume with set-aside data is full'],
+  ...['the compactor moves values', 'a full tree refuses a create'],
   // Coverage points for the types and outcomes of transactions.
   ...['txn create', 'txn delete', 'txn setData', 'txn multi', 'txn error', 'txn createSession', 'txn closeSession'],
   'a multi fails at its first part',

@@ -67,6 +67,8 @@ export interface ServerView {
   committedAtTrunc: number | undefined;
   /** The last committed zxid that the server held when the leader sent TRUNC or SNAP. */
   heldAtTrunc: number;
+  /** Which of the two the leader sent last. */
+  cutBy?: 'trunc' | 'snap';
   /** There were commits before the server lost its disk, so it may have been in their quorum. */
   hasForgotten: boolean;
   /** The disk was corrupted, so durable data may be lost. */
@@ -189,6 +191,8 @@ export class Ghost {
 
   /** Commits that an operator has given up on purpose. */
   readonly rolledBack = new Set<number>();
+  /** The last commit of a lone voter to which an operator has added others. */
+  committedAlone = 0;
   /** The ensemble's final history id; 0 until there is one. */
   historyId = 0;
   /** The new voters while an operator edits the configuration files. A quorum of them or of the old ones counts. */

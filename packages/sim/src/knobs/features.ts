@@ -30,6 +30,8 @@ export interface Features {
   readonly diskBudgetBytes: number;
   /** If positive, the limit in bytes of the history in memory, and of the requests in flight. */
   readonly queueBytes: number;
+  /** Percentage of a server's inputs before which its compactor runs. */
+  readonly compactions: number;
   /** Size limits of a request and a transaction, in bytes. Model clients test these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
@@ -50,6 +52,7 @@ export const noFeatures: Features = {
   keeper: 0,
   diskBudgetBytes: 0,
   queueBytes: 0,
+  compactions: 0,
   frameBytesMax: 1_048_575,
   txnBytesMax: 2_097_150,
 };
@@ -79,6 +82,7 @@ export function drawFeatures(random: Random): Features {
     ...(random.chance(30) && { xidsRestart: 1 }),
     ...(random.chance(6) && { diskBudgetBytes: random.pick([2000, 8000]) }),
     ...(random.chance(8) && { queueBytes: random.pick([1024, 4096]) }),
+    ...(random.chance(10) && { compactions: 5 }),
   };
 }
 

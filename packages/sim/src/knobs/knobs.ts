@@ -96,7 +96,8 @@ const most = new Map([
   ['keeper', 2],
   ['threads', 8],
   ['drill', 4],
-  ['procedure', 8],
+  ['procedure', 12],
+  ['compactions', 100],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
 ]);
 

@@ -1,8 +1,11 @@
 // The part of `Machine` that every engine of the core has, and the standalone server.
 
+import { snapshotBytesOf } from '@corral/core';
 import type { Input, Member, Moment, Replica, SnapshotSource } from '@corral/core';
 import type { Zxid } from '@corral/protocol';
 import type { ClientConnection, Machine } from './machine.ts';
+
+const holeBytes = 128;
 
 export class EngineMachine<E extends Member | Replica> {
   protected readonly engine: E;
@@ -27,6 +30,19 @@ export class EngineMachine<E extends Member | Replica> {
     const { tree } = this.engine.inspect();
     const node = tree.find(path);
     return node < 0 ? undefined : String.fromCharCode(...(tree.data(node) ?? []));
+  }
+  get snapshotBytes(): number {
+    return snapshotBytesOf(this.engine.inspect().state);
+  }
+  /** A server compacts only above 2 MiB of unused memory, which no run can afford. So this drives the slab itself. */
+  compact(): boolean {
+    // oxlint-disable-next-line typescript/dot-notation -- the tree does not expose its slab
+    const { slab } = this.engine.inspect().state.tree['nodes'];
+    const holes = Array.from({ length: 8 }, () => slab.allocate(holeBytes));
+    for (const address of holes) slab.free(address, holeBytes);
+    const { releasedBytes, unusedBytes } = slab;
+    Array.from(slab.compact());
+    return slab.releasedBytes - releasedBytes > unusedBytes;
   }
   get ephemerals(): number {
     return this.engine.inspect().tree.ephemeralCount;

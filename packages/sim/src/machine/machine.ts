@@ -34,7 +34,7 @@ export interface Machine {
   readonly epoch: number;
   /** True while the server has an established role. */
   readonly isServing: boolean;
-  /** Like `isServing`, but false while the server is stalled or lags. */
+  /** Like `isServing`, but false while the server is stalled. */
   readonly acceptsClients?: boolean;
   /** Sizes of the log records that are not durable, and of the history in memory. */
   readonly queues?: Readonly<Record<'pendingBytes' | 'historyBytes', number>>;
@@ -52,6 +52,10 @@ export interface Machine {
   readonly digest: bigint;
   /** Returns a znode's data from the in-memory tree; undefined if there is none. */
   read(path: string): string | undefined;
+  /** The size that the server expects of its next snapshot. */
+  readonly snapshotBytes?: number;
+  /** Compacts the memory of paths and values. True if any has moved. */
+  compact?(): boolean;
   /** Number of ephemeral nodes in memory. */
   readonly ephemerals: number;
   /** Ids of the global sessions. */
@@ -70,6 +74,7 @@ export interface MachineSetup {
   readonly nextConfig: EnsembleConfig | undefined;
   readonly isObserver: boolean;
   readonly isStandalone?: boolean;
+  readonly treeBytesMax?: number;
   readonly knobs: Knobs;
   readonly seed: number;
   readonly startedAt: number;

@@ -52,6 +52,7 @@ class MemberMachine extends EngineMachine<Member> implements Machine {
     const options = {
       ...replicaOptions(sid, seed, startedAt, knobs),
       seed: ownSeed,
+      treeBytesMax: setup.treeBytesMax ?? 0,
       reconfigEnabled,
       skipAcl: reconfigEnabled,
     };

@@ -22,7 +22,17 @@ export type FaultKind =
       | 'retire'
     )
   | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow' | 'blockPort')
-  | ('syncFails' | 'ioError' | 'full' | 'stuckDisk' | 'slowDisk' | 'rot')
+  | (
+      | 'syncFails'
+      | 'ioError'
+      | 'full'
+      | 'stuckDisk'
+      | 'slowDisk'
+      | 'rot'
+      | 'neighbor'
+      | 'allSnapshot'
+      | 'epochSyncFails'
+    )
   | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession' | 'rejoin' | 'labels')
   | ('start' | 'healNetwork');
 
@@ -85,6 +95,9 @@ const faultGroups: readonly Group[] = [
   { name: 'labels', kinds: ['labels'], runs: 15, most: 10, least: 2 },
   { name: 'readOnly', kinds: ['readOnly'], runs: 50, most: 1, least: 1, at: ['proposal'] },
   { name: 'move', kinds: ['moveSession'], runs: 8, most: 2, least: 1 },
+  { name: 'neighbor', kinds: ['neighbor'], runs: 50, most: 3, least: 1 },
+  { name: 'allSnapshot', kinds: ['allSnapshot'], runs: 5, most: 4, least: 2, at: ['diff', ...learning] },
+  { name: 'epochSync', kinds: ['epochSyncFails'], runs: 3, most: 1, least: 1, isLate: true },
   { name: 'mend', kinds: ['start', 'healNetwork'], runs: 100, most: 8 },
 ];
 

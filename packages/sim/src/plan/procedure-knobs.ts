@@ -7,6 +7,7 @@ import type { Knobs } from '../knobs/knobs.ts';
 /** Every procedure assumes Corral servers, majority quorums, and epochs that only a fault ends. */
 const plain = { drill: 0, apache: 0, groups: 0, counterMax: plainKnobs.counterMax, sequencesLeft: 0 };
 const three = { ...plain, voters: 3, reconfigs: 0, joiners: 0 };
+const usualSizes = { frameBytesMax: plainKnobs.frameBytesMax, txnBytesMax: plainKnobs.txnBytesMax };
 /** Limits that a few dozen writes exceed. Only the disk budget causes snapshots. */
 const smallLimits = {
   queueBytes: 1024,
@@ -26,6 +27,10 @@ const procedures = [
   { name: 'restoreBackup', percent: 1, needs: { ...plain, reconfigs: 0, joiners: 0 } },
   { name: 'leaveUnattended', percent: 2, needs: { ...three, ...smallLimits, observers: 1 } },
   { name: 'leaveBehind', percent: 1, needs: { ...three, queueBytes: 0, observers: 1 } },
+  { name: 'growOneVoter', percent: 2, needs: { ...three, observers: 0 } },
+  { name: 'loseEpochs', percent: 1, needs: three },
+  { name: 'shareVolumes', percent: 1, needs: { ...three, observers: 0, diskBudgetBytes: 1_000_000, snapCount: 8 } },
+  { name: 'leakNodes', percent: 1, needs: { ...three, ...usualSizes, localSessions: 0 } },
 ] as const;
 
 export type ProcedureName = (typeof procedures)[number]['name'];

@@ -7,6 +7,7 @@ import { changeMembers } from '../clients/reconfigurations.ts';
 import { memberOf } from '../cluster/cluster.ts';
 import type { SimNode } from '../cluster/node.ts';
 import type { Operator } from './operator.ts';
+import { hangAlone } from './unattended.ts';
 
 const administratorId = 219;
 const attemptsMax = 5;
@@ -22,6 +23,44 @@ export function editMembers(operator: Operator): void {
   }
   while (operator.servers.length > servers.length) rollOut(operator, operator.servers.slice(0, -1));
   for (const { sid } of spare) cluster.decommission(sid);
+}
+
+/** Adds two empty voters to an ensemble of one, in a single edit of zoo.cfg. */
+export function growOneVoter(operator: Operator): void {
+  const { cluster, random, servers } = operator;
+  const { ghost } = cluster.auditor;
+  const old = random.pick(servers);
+  for (const node of servers) operator.provision(node);
+  cluster.manualConfigs.set(old.sid, {
+    version: zxidZero,
+    members: new Map([[old.sid, memberOf(old.sid, 'participant')]]),
+  });
+  operator.servers = [old];
+  ghost.setVoters([old.sid]);
+  for (let epochs = random.between(1, 3); epochs > 0; epochs--) {
+    operator.expectService('starting a lone voter');
+    if (random.chance(50)) operator.write(4);
+    if (random.chance(10)) hangAlone(operator, old);
+    operator.stopAll();
+  }
+  cluster.manualConfigs.delete(old.sid);
+  operator.servers = servers;
+  ghost.committedAlone = ghost.lastCommitted;
+  ghost.setVoters(servers.map(({ sid }) => sid));
+  for (const node of random.shuffle(servers)) node.start();
+  operator.startWriting(2);
+  if (random.chance(40)) {
+    // The worst moment: the empty voters have become a quorum.
+    cluster.runUntil(
+      () => servers.every(({ process }) => process?.machine?.hasVote === true),
+      cluster.knobs.initLimitMs,
+    );
+    old.kill();
+    cluster.run(random.below(3 * cluster.knobs.initLimitMs));
+  }
+  operator.disturb();
+  operator.expectService('growing an ensemble of one');
+  operator.write(1);
 }
 
 /** Lists the voters `next` in every zoo.cfg, with a rolling restart. */

@@ -10,6 +10,7 @@ import { injectFault } from '../faults/faults.ts';
 import type { FaultKind } from '../plan/plan.ts';
 
 const firstId = 220;
+const firstSessionId = 300;
 const waitMsMax = 60_000;
 const moments: readonly PacketName[] = ['followerInfo', 'ackEpoch', 'diff', 'snap', 'proposal', 'newLeader', 'ack'];
 /** Faults that destroy no data. */
@@ -33,6 +34,7 @@ export class Operator extends Drill {
   /** The servers that should be running at this step. */
   servers: SimNode[] = super.members;
   readonly #writers: SimClient[] = [];
+  #sessions = 0;
 
   override get members(): SimNode[] {
     return this.servers;
@@ -49,6 +51,19 @@ export class Operator extends Drill {
     writer.answered = () => writer.isIdle && writer.stop();
     writer.start();
     return writer;
+  }
+
+  /** Opens a session, and waits for its connection. */
+  open(servers: readonly SimNode[], sessionMs: number = 100 * this.cluster.knobs.tickMs): SimClient {
+    const client = new SimClient(
+      this.cluster,
+      firstSessionId + this.#sessions++,
+      servers.map(({ sid }) => sid),
+      sessionMs,
+    );
+    client.start();
+    this.cluster.runUntil(() => client.isConnected, waitMsMax);
+    return client;
   }
 
   /** Creates up to `most` nodes, and waits until every member has them on disk. */

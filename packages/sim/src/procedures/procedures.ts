@@ -3,11 +3,13 @@
 import type { Random } from '../base/random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcedureName } from '../plan/procedure-knobs.ts';
-import { editMembers, reconfigure, replaceDisks } from './membership.ts';
+import { leakNodes } from './leak.ts';
+import { editMembers, growOneVoter, reconfigure, replaceDisks } from './membership.ts';
 import { Operator } from './operator.ts';
-import { restoreBackup, restoreFiles } from './restore.ts';
+import { loseEpochs, restoreBackup, restoreFiles } from './restore.ts';
 import { growStandalone } from './standalone.ts';
 import { leaveBehind, leaveUnattended } from './unattended.ts';
+import { shareVolumes } from './volumes.ts';
 
 const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> = {
   growStandalone,
@@ -18,6 +20,10 @@ const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> 
   restoreBackup,
   leaveUnattended,
   leaveBehind,
+  growOneVoter,
+  loseEpochs,
+  shareVolumes,
+  leakNodes,
 };
 
 export function runProcedure(name: ProcedureName, cluster: Cluster, random: Random): void {

@@ -1,6 +1,6 @@
-// Restores all members to an earlier state.
+// Restores all members to an earlier state, or their votes after the loss of an epoch file.
 
-import { PlainFiles, recover, snapshotFileName, snapshotOf, writeTxnPayload } from '@corral/core';
+import { PlainFiles, newestLogFiles, recover, snapshotFileName, snapshotOf, writeTxnPayload } from '@corral/core';
 import { JuteWriter, epochOf, zxidOf } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { dataDir, historyDirs } from '../base/addresses.ts';
@@ -16,7 +16,7 @@ const epochMargin = 1000;
 const historyFiles = (disk: SimDisk): string[] =>
   disk.list(dataDir).flatMap((name) => (/^(snapshot|log)\.\w+$/.test(name) ? `${dataDir}/${name}` : []));
 
-/** As scripts written for ZooKeeper do: replaces `snapshot.*` and `log.*` by one older copy, and leaves the rest. */
+/** Replaces `snapshot.*` and `log.*` by one older copy, and confirms that as `corral doctor --repair` does. */
 export function restoreFiles(operator: Operator): void {
   const { cluster, random, servers } = operator;
   const { auditor } = cluster;
@@ -26,13 +26,12 @@ export function restoreFiles(operator: Operator): void {
   const backup = new Map(historyFiles(source).map((path) => [path, source.read(path, 0, source.size(path))]));
   const { history } = auditor.ghost.server(sid);
   const { last } = history;
-  // A snapshot without its log looks like logs that every member has lost, which needs an operator.
-  if (history.find(last) === undefined) return;
   moveOnAndStop(operator);
   auditor.ghost.rollBack(last);
   for (const { sid, disk } of servers)
     auditor.restored(sid, () => {
       for (const path of historyFiles(disk)) disk.remove(path);
+      for (const path of newestLogFiles(new PlainFiles(disk), historyDirs)) disk.remove(path);
       install(disk, backup);
     });
   restart(operator, 'restoring the same snapshots and logs on all members');
@@ -77,6 +76,34 @@ export function restoreBackup(operator: Operator): void {
       install(disk, backup);
     });
   restart(operator, 'restoring a backup on all members');
+}
+
+/** A majority loses currentEpoch. Its votes return once all voters report the same history, and no sooner. */
+export function loseEpochs(operator: Operator): void {
+  const { cluster, random, servers } = operator;
+  const { auditor, voters, knobs } = cluster;
+  operator.write(4);
+  if (cluster.violation !== undefined) return;
+  operator.stopAll();
+  const victims = random
+    .shuffle(voters)
+    .slice(random.below(2))
+    .map((sid) => cluster.node(sid));
+  for (const { sid, disk } of victims) {
+    auditor.damaged(sid);
+    disk.remove(`${dataDir}/currentEpoch`);
+    disk.syncDir(dataDir);
+  }
+  const absent = random.pick(voters);
+  for (const node of servers) if (node.sid !== absent) node.start();
+  cluster.run(random.below(knobs.initLimitMs));
+  auditor.ghost.mark('voters wait for an absent one to restore their votes');
+  for (const { sid, process } of victims)
+    if (process?.machine?.hasVote === true)
+      auditor.ghost.fail(61, 'lost file', `server ${sid} votes without currentEpoch while server ${absent} is absent`);
+  if (random.chance(60)) random.pick(victims).disk.crashAfter(random.between(1, 30));
+  restart(operator, 'the loss of currentEpoch on a majority');
+  for (const { sid } of victims) auditor.ghost.server(sid).isDamaged = false;
 }
 
 /** Commits what the restore will undo, often in a later epoch and in new log files. */

@@ -6,7 +6,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { hex } from '../ghost/ghost.ts';
 import type { Operator } from './operator.ts';
-import { hangUnderLoad } from './unattended.ts';
+import { hangAlone } from './unattended.ts';
 
 export function growStandalone(operator: Operator): void {
   const { cluster, random, servers } = operator;
@@ -32,10 +32,7 @@ function runStandalone(operator: Operator, node: SimNode): void {
   ghost.setVoters([node.sid]);
   node.isStandalone = true;
   operator.write(8);
-  if (operator.random.chance(20)) {
-    hangUnderLoad(operator, node);
-    operator.write(1);
-  }
+  if (operator.random.chance(20)) hangAlone(operator, node);
   operator.stopAll();
   node.isStandalone = false;
   operator.servers = servers;

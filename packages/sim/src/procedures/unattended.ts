@@ -4,6 +4,7 @@
 import { SimClient } from '../clients/clients.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { usageOf } from '../cluster/storage.ts';
+import { HeldCommits } from './held-commits.ts';
 import type { Operator } from './operator.ts';
 
 type Trouble = (operator: Operator, leader: SimNode, learner: SimNode) => void;
@@ -17,11 +18,13 @@ const recordBytes = valueBytes + 200;
 
 export function leaveUnattended(operator: Operator): void {
   endure(operator, [hangDisk, hangDisk, slowDownDisks, slowDownLink, slowDownLink, fillDisks]);
+  if (operator.random.chance(20))
+    endure(operator, [(_operator, leader) => writeSlowly(operator, leader, [leader], 40, 4)]);
 }
 
 /** Runs with the usual byte limits, so that no full queue disconnects a learner before it is stale. */
 export function leaveBehind(operator: Operator): void {
-  endure(operator, [(_operator, _leader, learner) => hangUnderLoad(operator, learner), delayCommits]);
+  endure(operator, [(_operator, _leader, learner) => hangUnderLoad(operator, learner), delayCommits, delayCommits]);
 }
 
 function endure(operator: Operator, troubles: readonly Trouble[]): void {
@@ -36,7 +39,7 @@ function endure(operator: Operator, troubles: readonly Trouble[]): void {
 }
 
 /** Writes through `servers`: each client once per round, unless it still waits for a reply. */
-function load({ cluster }: Operator, servers: readonly SimNode[], rounds: number, roundMs: number): void {
+export function load({ cluster }: Operator, servers: readonly SimNode[], rounds: number, roundMs: number): void {
   const sids = servers.map(({ sid }) => sid);
   const clients = Array.from(
     { length: clientCount },
@@ -53,7 +56,7 @@ function load({ cluster }: Operator, servers: readonly SimNode[], rounds: number
 }
 
 /** Hangs the disk of `node` for longer than it may go on serving. */
-export function hangUnderLoad(operator: Operator, node: SimNode): void {
+function hangUnderLoad(operator: Operator, node: SimNode): void {
   const { cluster, random, servers } = operator;
   const { syncLimitMs } = cluster.knobs;
   const others = servers.length === 1 ? servers : servers.filter((other) => other !== node);
@@ -68,28 +71,66 @@ export function hangUnderLoad(operator: Operator, node: SimNode): void {
   cluster.run(random.pick([0, 4, 4]) * syncLimitMs);
 }
 
+/** Invariant 66: a lone server keeps its clients while its disk hangs. */
+export function hangAlone(operator: Operator, node: SimNode): void {
+  const isKept = keepSession(operator, node);
+  hangUnderLoad(operator, node);
+  if (!isKept()) operator.cluster.auditor.ghost.fail(66, 'hung disk', `lone server ${node.sid} has dropped a client`);
+  operator.write(1);
+}
+
+/** Connects a client that only pings. The result stops it, and tells whether it has kept its connection and session. */
+function keepSession(operator: Operator, node: SimNode, sessionMs?: number): () => boolean {
+  const { cluster, leader } = operator;
+  const client = operator.open([node], sessionMs);
+  let hasReconnected = false;
+  client.connected = () => (hasReconnected = true);
+  return () => {
+    const isAlive =
+      cluster.knobs.localSessions > 0 || leader?.process?.machine?.sessions.includes(client.session) === true;
+    const isKept = client.isConnected && !hasReconnected && isAlive;
+    client.stop();
+    return isKept;
+  };
+}
+
 const hangDisk: Trouble = (operator, leader, learner) =>
   hangUnderLoad(operator, operator.random.pick([leader, learner]));
 
-/** Invariant 68: disks that are slow, but make progress, cause no election. */
 const slowDownDisks: Trouble = (operator, leader) => {
-  const { cluster, random, servers } = operator;
-  const { syncLimitMs } = cluster.knobs;
-  const { ghost } = cluster.auditor;
-  const delayMs = Math.floor((syncLimitMs * random.between(5, 40)) / 100);
+  const { random, servers } = operator;
+  const percent = random.between(5, 40);
   const slow = random.pick([servers, servers, [leader], servers.filter((node) => node !== leader)]);
+  writeSlowly(operator, leader, slow, percent, 12);
+};
+
+/** Invariant 68: disks that are slow, but make progress, cause no election, unless the leader's holds back a quorum. */
+function writeSlowly(
+  operator: Operator,
+  leader: SimNode,
+  slow: readonly SimNode[],
+  percent: number,
+  rounds: number,
+): void {
+  const { cluster, servers } = operator;
+  const { syncLimitMs, tickMs } = cluster.knobs;
+  const { ghost } = cluster.auditor;
+  const delayMs = Math.floor((syncLimitMs * percent) / 100);
   const { leads } = ghost.server(leader.sid);
   const what = `each disk operation of ${slow.map(({ name }) => name).join(', ')} takes ${delayMs} ms`;
   cluster.note(`* ${what}`);
   for (const node of slow) node.diskDelayMs = delayMs;
-  load(operator, servers, 12, syncLimitMs / 2);
-  if (ghost.server(leader.sid).leads !== leads)
-    ghost.fail(
-      68,
-      'no election storm',
-      `leader ${leader.sid} lost its role while ${what}; syncLimit is ${syncLimitMs} ms`,
-    );
-};
+  const held = new HeldCommits(cluster, leader.sid);
+  load(operator, servers, rounds, syncLimitMs / 2);
+  const { anyMs, largeMs } = held.finish();
+  const hasLeft = ghost.server(leader.sid).leads !== leads;
+  ghost.mark('a slow leader hands over', hasLeft);
+  const fail = (facts: string): void =>
+    ghost.fail(68, 'no election storm', `leader ${leader.sid} ${facts} while ${what}; syncLimit is ${syncLimitMs} ms`);
+  // The leader's clock may be fast, and it looks only twice per tick, with timers that may be late.
+  if (hasLeft && anyMs < 0.8 * tickMs) fail('lost its role');
+  if (largeMs > 4 * tickMs) fail(`held back a quorum for ${largeMs} ms`);
+}
 
 /** A learner's link is slower than the writes: while it serves, or from before its synchronization. */
 const slowDownLink: Trouble = (operator, leader, learner) => {
@@ -132,12 +173,36 @@ const fillDisks: Trouble = (operator) => {
   }
 };
 
-/** A serving learner receives packets often enough to stay connected, but ever later. */
+/** Invariant 65: a learner that receives its packets ever later keeps its clients, and reports their sessions. */
 const delayCommits: Trouble = (operator, leader, learner) => {
   const { cluster, random } = operator;
-  const deliveryMs = Math.ceil(cluster.knobs.syncLimitMs / random.between(2, 4));
+  const { ghost } = cluster.auditor;
+  const { syncLimitMs } = cluster.knobs;
+  const isKept = keepSession(operator, learner, 2 * syncLimitMs);
+  const deliveryMs = Math.ceil(syncLimitMs / random.between(2, 4));
   cluster.note(`* the link from ${leader.name} to ${learner.name} delivers one write in ${deliveryMs} ms`);
   cluster.network.narrow(leader.sid, learner.sid, recordBytes, deliveryMs);
-  load(operator, [leader], 16, deliveryMs);
-  cluster.run(random.below(16) * deliveryMs);
+  // This ends before a follower's ACKs are six syncLimits late, at which the leader drops it.
+  load(operator, [leader], 16, syncLimitMs / 5);
+  const { lastCommitted } = ghost;
+  cluster.run(2 * syncLimitMs);
+  ghost.mark('a learner serves more than syncLimit behind', ghost.server(learner.sid).applied < lastCommitted);
+  if (!isKept()) ghost.fail(65, 'lag', `a client of server ${learner.sid}, which lags, lost its connection or session`);
+  if (cluster.voters.includes(learner.sid) && random.chance(70)) syncInIsolation(operator, leader);
+  else cluster.run(random.below(16) * deliveryMs);
 };
+
+/** Invariant 30: the session reports that a lagging follower has sent unasked confirm no leader. */
+function syncInIsolation(operator: Operator, leader: SimNode): void {
+  const { cluster } = operator;
+  const { ghost } = cluster.auditor;
+  operator.expectService('a slow link');
+  const client = operator.open([leader]);
+  cluster.network.isolate(leader.sid, 'later');
+  client.submit({ kind: 'sync', path });
+  cluster.run(cluster.knobs.tickMs);
+  client.stop();
+  ghost.mark('an isolated leader gets a sync after a follower has lagged');
+  if (client.history.at(0)?.outcome === 'ok')
+    ghost.fail(30, 'sync', `server ${leader.sid} answered a sync in isolation`);
+}

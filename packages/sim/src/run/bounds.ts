@@ -1,4 +1,4 @@
-// Invariants 65 to 67: a server that accepts clients is not far behind and has a working disk, and no queue outgrows its
+// Invariants 65 to 67: a server that accepts clients makes progress and has a working disk, and no queue outgrows its
 // limit. Checked after each input of a Corral server.
 
 import type { Cluster } from '../cluster/cluster.ts';
@@ -11,16 +11,21 @@ interface Watch {
   readonly process: SimProcess;
   /** The server's clock at its last input. */
   steppedAt: number;
-  /** A commit that the server has yet to apply, and for how long it has served without it. */
+  /** A commit that the server has yet to apply, and for how long it has served without it and without progress. */
   awaited: number;
   staleMs: number;
   hungMs: number;
+  /** Disk operations so far, and the bytes that a backlogged link from the leader has delivered. */
+  operations: number;
+  received: number;
 }
 
 /** A server notices a delay at a tick, and timers may be late. */
 const slackTicks = 5;
 /** The longest time for which the disk budget holds an append back. */
 const budgetDelayMs = 500;
+/** The same for an append that does not fit. */
+const roomWaitMs = 30_000;
 /** Largest size of the requests that back pressure lets through, one per connection. */
 const smallRequestBytes = 4096;
 
@@ -39,7 +44,7 @@ export class Bounds {
     const { sid } = process;
     if (auditor.ghost.apache.has(sid)) return;
     if (this.#watches[sid]?.process !== process)
-      this.#watches[sid] = { process, steppedAt: now, awaited: 0, staleMs: 0, hungMs: 0 };
+      this.#watches[sid] = { process, steppedAt: now, awaited: 0, staleMs: 0, hungMs: 0, operations: 0, received: 0 };
     const watch = this.#watches[sid];
     // A paused process can do nothing, so a pause counts as one tick.
     const elapsedMs = Math.min(now - watch.steppedAt, knobs.tickMs);
@@ -59,23 +64,51 @@ export class Bounds {
       watch.staleMs = 0;
       return;
     }
-    const limitMs = 2.5 * knobs.syncLimitMs + slackTicks * knobs.tickMs;
+    if (this.#hasProgressed(watch)) watch.staleMs = 0;
+    const limitMs = 2.5 * knobs.syncLimitMs + slackTicks * knobs.tickMs + this.#roomWaitMs(watch.process.sid);
     if ((watch.staleMs += elapsedMs) <= limitMs) return;
-    const facts = `server ${watch.process.sid} serves ${hex(machine.applied)} more than ${limitMs} ms after the commit of ${hex(watch.awaited)}`;
-    ghost.fail(65, 'bounded staleness', facts);
+    const facts = `server ${watch.process.sid} serves ${hex(machine.applied)} for ${limitMs} ms without progress toward the commit of ${hex(watch.awaited)}`;
+    ghost.fail(65, 'lag', facts);
+  }
+
+  #hasProgressed(watch: Watch): boolean {
+    const {
+      process: { sid },
+      operations,
+      received,
+    } = watch;
+    const { network, auditor } = this.#cluster;
+    const link = network.connections.get(auditor.ghost.server(sid).servesOn ?? -1)?.toDialer;
+    watch.operations = this.#cluster.node(sid).disk.primitives;
+    if (link !== undefined && link.waiting > 0) watch.received = link.delivered;
+    return watch.operations !== operations || watch.received !== received;
   }
 
   #checkDisk(watch: Watch, machine: Machine, elapsedMs: number): void {
     const { knobs, auditor } = this.#cluster;
     const { process } = watch;
-    watch.hungMs = process.isLogHung ? watch.hungMs + elapsedMs : 0;
-    const limitMs = knobs.syncLimitMs + slackTicks * knobs.tickMs + (knobs.diskBudgetBytes > 0 ? budgetDelayMs : 0);
+    watch.hungMs = process.isLogHung && !this.#isLoneVoter(process.sid) ? watch.hungMs + elapsedMs : 0;
+    if (watch.hungMs === 0) return;
+    const limitMs =
+      knobs.syncLimitMs +
+      slackTicks * knobs.tickMs +
+      (knobs.diskBudgetBytes > 0 ? budgetDelayMs : 0) +
+      this.#roomWaitMs(process.sid);
     if (watch.hungMs <= limitMs) return;
-    // A handover takes up to another syncLimit. A standalone server, in epoch 0, has no successor.
-    const leads = machine.role === 'leading' && machine.isServing && machine.epoch > 0;
+    // A handover takes up to another syncLimit.
+    const leads = machine.role === 'leading' && machine.isServing;
     if (machine.acceptsClients !== true && !(leads && watch.hungMs > limitMs + knobs.syncLimitMs)) return;
     const what = machine.acceptsClients === true ? 'accepts clients' : 'leads';
     auditor.ghost.fail(66, 'hung disk', `server ${process.sid} ${what} after its disk has hung for ${watch.hungMs} ms`);
+  }
+
+  #roomWaitMs(sid: number): number {
+    return this.#cluster.node(sid).disk.volumeBytes < Infinity ? roomWaitMs : 0;
+  }
+
+  /** Its clients have nowhere else to go. */
+  #isLoneVoter(sid: number): boolean {
+    return this.#cluster.voters.every((voter) => voter === sid);
   }
 
   #checkMemory(watch: Watch, { queues, role, isServing, applied, epoch }: Machine): void {

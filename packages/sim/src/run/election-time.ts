@@ -25,6 +25,18 @@ function slowDiskMs({ knobs: { initLimitMs }, nodes }: Cluster): number {
   return Math.max(0, 5 * Math.min(injectedMs, initLimitMs) - initLimitMs);
 }
 
+/** A learner cannot tell a LEADERINFO that a partition has held up from a slow epoch write of its leader. */
+export function watchPromises(cluster: Cluster): void {
+  const { queue, auditor } = cluster;
+  const announcedAt = new Map<number, number>();
+  auditor.wire.listeners.add(({ name, connection, learner }) => {
+    if (name === 'leaderInfo') announcedAt.set(connection, queue.now);
+    if (name !== 'ackEpoch') return;
+    const { diskDelays } = cluster.node(learner.sid);
+    diskDelays.epochWriteMs = Math.max(diskDelays.epochWriteMs, queue.now - announcedAt.get(connection)!);
+  });
+}
+
 /** Checks the bound until the returned function is called. */
 export function watchElectionTime(cluster: Cluster, majority: readonly number[]): () => void {
   const { queue, auditor } = cluster;

@@ -24,6 +24,7 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
   cluster.note(`only servers ${core.join(', ')} are healthy from here on`);
   cluster.heal();
   const hasRunoff = core.every((sid) => !ghost.apache.has(sid));
+  if (hasRunoff && cluster.knobs.reconfigs === 0 && random.stream('vanish').chance(4)) loseCandidate(cluster, core);
   const staysDown = random.chance(70);
   for (const sid of everyone.filter((each) => !core.includes(each))) {
     if (staysDown) {
@@ -48,6 +49,17 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
   waitForService(cluster, core, clients, isCore, op);
   endWatch?.();
   for (const client of clients) client.servers = everyone;
+}
+
+/** The minority falls silent during a synchronization. If it has the leader, the learners must time out. */
+function loseCandidate(cluster: Cluster, core: readonly number[]): void {
+  const { network, auditor, knobs } = cluster;
+  const syncs = (): number | undefined => auditor.wire.packets.get('newLeader');
+  const before = syncs();
+  for (const node of cluster.members) node.kill();
+  cluster.startAll();
+  cluster.runUntil(() => syncs() !== before, knobs.initLimitMs);
+  for (const { sid } of cluster.members) if (!core.includes(sid)) network.isolate(sid, 'later');
 }
 
 /** Breaks links of a server outside the majority. Without a runoff, the election only copes with a clean cut. */

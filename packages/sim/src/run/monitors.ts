@@ -5,6 +5,7 @@ import { HandoverChecker } from '../checkers/handover.ts';
 import { HistoryIdChecker } from '../checkers/history-id.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Bounds } from './bounds.ts';
+import { watchPromises } from './election-time.ts';
 
 const waitMsMax = 60_000;
 
@@ -20,6 +21,7 @@ export class Monitors {
       handover.sent(sent);
       this.#historyId.sent(sent);
     });
+    watchPromises(cluster);
     const bounds = new Bounds(cluster);
     const epochs: number[] = [];
     auditor.afterStep = (sid, machine) => {
