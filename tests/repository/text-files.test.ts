@@ -18,6 +18,7 @@ const exceptions: Record<string, readonly string[]> = {
   'cli/src/lib/values.ts': ['the data of a node', 'decoded on the next line'],
   'server/src/http/api/web/ui.ts': ['files of the console'],
   'server/src/config/load.ts': ['decoded on the next line'],
+  'server/src/platform/memory.ts': ['files of the kernel'],
   'server/src/security/watched-files.ts': ['key stores may be binary; text is decoded below'],
   'server/src/storage/label-files.ts': ['our own files'],
   'server/src/storage/last-restore.ts': ['our own file'],

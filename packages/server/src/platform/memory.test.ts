@@ -29,5 +29,10 @@ test.each<[string, string, Record<string, string>, number]>([
 ])('the limit is %s', (_, cgroups, files, expected) => {
   const read = (file: string): string =>
     file === '/proc/self/cgroup' ? cgroups : (files[file.replace('/sys/fs/cgroup/', '')] ?? '');
-  expect(hardMemoryLimit(read, 1000)).toBe(expected);
+  expect(hardMemoryLimit(read, 1000, 0)).toBe(expected);
+});
+
+test('the limit that Node reports counts, unless it is a soft one', () => {
+  const files: Record<string, string> = { '/proc/self/cgroup': '0::/', '/sys/fs/cgroup/memory.high': '300\n' };
+  expect([200, 300].map((bytes) => hardMemoryLimit((file) => files[file] ?? '', 1000, bytes))).toEqual([200, 1000]);
 });

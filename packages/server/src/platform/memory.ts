@@ -35,13 +35,20 @@ function dataLimit(read: Read): number {
 }
 
 /** The lowest of physical memory, the hard limits of the cgroup and its parents, and RLIMIT_DATA, in bytes. */
-export function hardMemoryLimit(read: Read = readOrEmpty, physicalBytes: number = totalmem()): number {
+export function hardMemoryLimit(
+  read: Read = readOrEmpty,
+  physicalBytes: number = totalmem(),
+  nodeBytes: number = process.constrainedMemory(),
+): number {
   const cgroups = read('/proc/self/cgroup');
   const v2 = withParents(/^0::(.*)/m.exec(cgroups)?.[1]).map((path) => `/sys/fs/cgroup${path}`);
   const v1 = withParents(/^\d+:[^:]*\bmemory\b[^:]*:(.*)/m.exec(cgroups)?.[1]).map(
     (path) => `/sys/fs/cgroup/memory${path}`,
   );
+  const soft = [...v2.map((dir) => `${dir}/memory.high`), ...v1.map((dir) => `${dir}/memory.soft_limit_in_bytes`)];
   const limits = [
+    // Node may know a limit that these files do not show.
+    soft.some((file) => Number(read(file)) === nodeBytes) ? Infinity : nodeBytes,
     physicalBytes,
     ...v2.map((dir) => read(`${dir}/memory.max`)),
     ...v1.map((dir) => read(`${dir}/memory.limit_in_bytes`)),
