@@ -79,7 +79,7 @@ export class MemberState {
     return this.#configuration.quorums;
   }
 
-  /** Records a write of acceptedEpoch, here or on a quorum. No later phase takes over four times as many fsyncs. */
+  /** Records a write of acceptedEpoch, here or on a quorum. A later phase may take five times as long. */
   epochAccepted(began: number): void {
     const { initLimitMs } = this.options;
     const tookMs = Math.min(this.now - began, initLimitMs);

@@ -28,8 +28,10 @@ import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
 export interface DiscoveryNext {
-  /** Called once a quorum has sent ACKEPOCH and the leader's currentEpoch is durable. */
+  /** Called once a quorum has sent ACKEPOCH. */
   readonly promised: (epoch: Epoch) => void;
+  /** Called once the leader's currentEpoch is durable. */
+  readonly entered: () => void;
   /** Called for each ACKEPOCH after discovery has ended. */
   readonly joined: (learner: LearnerProgress) => void;
 }
@@ -42,7 +44,7 @@ export class LeaderDiscovery {
   readonly #discovery: Discovery;
   /** The leader's last zxid at its election. */
   readonly #initialLast: Zxid;
-  /** True once the new epoch is durable as currentEpoch. */
+  /** True once synchronization has begun. */
   #isOver = false;
   /** True once the leader has chosen the history id, which tells this ensemble's data from any other's. */
   #isChosen = false;
@@ -160,7 +162,7 @@ export class LeaderDiscovery {
     learner.lastZxid = packet.zxid;
     learner.historyId = readHistoryId(packet.data);
     learner.currentEpoch = current ?? -1;
-    if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return this.#rejectForeignHistory(learner);
+    if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return void this.#rejectForeignHistory(learner);
     learner.state = 'acknowledged';
     const roster = parseRoster(readRosterBytes(packet.data));
     learner.software = roster === undefined ? 'apache' : 'corral';
@@ -182,22 +184,34 @@ export class LeaderDiscovery {
     this.#local.epochAccepted(this.#informedAt);
     const { identity } = this.#parts;
     const promised = [...this.#leading.learners.values()].filter(({ state }) => state === 'acknowledged');
-    const enter = (): void =>
-      this.#parts.disk.writeEpoch('currentEpoch', epoch, () => {
-        this.#isOver = true;
-        this.#informWaiting();
-        this.#next.promised(epoch);
-      });
     invariant(!this.#isChosen && epoch === this.#local.epochs.accepted, 'discovery ends once, in the accepted epoch');
     this.#isChosen = true;
     this.#parts.roster.call(promised.filter(({ software }) => software === 'corral'));
-    this.#parts.disk.ensureSnapshot(() => identity.choose(promised, enter));
-    for (const learner of promised)
-      if (identity.contradicts(learner.historyId ?? 0, true)) this.#rejectForeignHistory(learner);
+    this.#parts.disk.ensureSnapshot(() => identity.choose(promised, () => this.#enter(epoch)));
   }
 
-  /** Rejects a learner with another history id, without overwriting its data. */
-  #rejectForeignHistory(learner: LearnerProgress): void {
+  /** As in ZooKeeper, the leader writes currentEpoch while its learners do, unless they depend on its earlier writes. */
+  #enter(epoch: Epoch): void {
+    const { disk, identity } = this.#parts;
+    for (const learner of this.#leading.learners.values()) {
+      const isForeign = learner.state === 'acknowledged' && identity.contradicts(learner.historyId ?? 0, true);
+      if (isForeign && this.#rejectForeignHistory(learner)) return;
+    }
+    const synchronize = (): void => {
+      this.#isOver = true;
+      this.#informWaiting();
+      this.#next.promised(epoch);
+    };
+    const overlaps = disk.isIdle && this.#local.epochs.current > 0;
+    disk.writeEpoch('currentEpoch', epoch, () => {
+      if (!overlaps) synchronize();
+      this.#next.entered();
+    });
+    if (overlaps) synchronize();
+  }
+
+  /** Rejects a learner with another history id, without overwriting its data. True if that has ended this role. */
+  #rejectForeignHistory(learner: LearnerProgress): boolean {
     const { identity } = this.#parts;
     // Send the history id to the rejected learner only once this leader is established: until then, the leader's id may
     // be the wrong one.
@@ -211,5 +225,6 @@ export class LeaderDiscovery {
     const isInMinority = identity.refused(learner.sid, learner.historyId ?? 0, this.#leading.isServing);
     this.#leading.drop(learner, 'history id differs');
     if (isInMinority) this.#parts.node.leave('a quorum has a different history id');
+    return isInMinority;
   }
 }

@@ -56,6 +56,7 @@ export class Leader implements Role, Leading {
     this.#synchronizer = synchronizer;
     this.#discovery = new LeaderDiscovery(parts, this, {
       promised: (epoch) => synchronizer.begin(epoch),
+      entered: () => synchronizer.checkEstablished(),
       joined: (learner) => synchronizer.synchronize(learner),
     });
     this.#admission = new Admission(this, (learner, handshake) => this.#discovery.handshake(learner, handshake));

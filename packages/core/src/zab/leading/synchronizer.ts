@@ -67,7 +67,7 @@ export class Synchronizer {
 
   /** Starts synchronization, after a quorum has accepted the epoch. */
   begin(epoch: Epoch): void {
-    invariant(epoch === this.#local.epochs.current, 'currentEpoch is durable before synchronization', { epoch });
+    invariant(epoch === this.#local.epochs.accepted, 'acceptedEpoch is durable before synchronization', { epoch });
     const { app } = this.#parts;
     const { history } = this.#local;
     this.#leading.restartClock();
@@ -77,7 +77,6 @@ export class Synchronizer {
     for (let i = history.indexAfter(app.applied); i < history.length; i++) app.assume(history.at(i)!);
     for (const learner of this.#leading.learners.values())
       if (learner.state === 'acknowledged') this.synchronize(learner);
-    this.#checkEstablished();
   }
 
   /** Assigns the initial configuration its version, which the first leader does if reconfig is enabled. */
@@ -244,12 +243,14 @@ export class Synchronizer {
     learner.acked = learner.traced = Math.max(learner.acked, learner.cursor, broadcast.epochStart) as Zxid;
     learner.deadline = this.#local.now + this.#local.options.syncLimitMs;
     if (this.isEstablished) this.#sendUpToDate(learner);
-    else this.#checkEstablished();
+    else this.checkEstablished();
   }
 
-  #checkEstablished(): void {
+  checkEstablished(): void {
     if (this.isEstablished || this.#broadcast === undefined) return;
-    const { options, quorums } = this.#local;
+    const { options, quorums, epochs } = this.#local;
+    // The leader's own ACK of NEWLEADER.
+    if (epochs.current !== epochOf(this.#broadcast.epochStart)) return;
     const has = (sid: number): boolean =>
       sid === options.sid || isSyncedFollower(this.#leading.learners, sid) || this.#hasGivenUpItsVote(sid);
     if (quorums.isQuorum(has)) this.#establish();
