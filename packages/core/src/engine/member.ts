@@ -41,6 +41,7 @@ import type {
 } from '../zab/zab.ts';
 import type { NoVoteReason } from '../zab/vote-right.ts';
 import { incomingSnapshot } from './incoming-snapshot.ts';
+import { warnOfLag } from './lag-warning.ts';
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {
@@ -56,7 +57,6 @@ export interface Recovered {
 
 /** Time that a leader stays out of elections after proposing a wrong digest. */
 const wrongDigestBackoffMs = 2000;
-const lagText = 'this server is behind the leader, so its reads are stale: check its link, its disk and its clock';
 
 export class Member extends Engine implements Application {
   pipeline: Pipeline;
@@ -70,8 +70,6 @@ export class Member extends Engine implements Application {
   #stepDown: StepDown | undefined;
   readonly #pendingHandover: PendingHandover;
   #wakeAt = Infinity;
-  /** Age of the last transaction that this learner has applied since the previous tick. */
-  #lagMs = 0;
 
   constructor(
     options: ReplicaOptions,
@@ -165,16 +163,9 @@ export class Member extends Engine implements Application {
     this.zab.disk.batches.tick();
     super.tick();
     this.zab.tick();
-    this.#warnOfLag();
     // A learner that is still synchronizing holds nobody up, and a large snapshot may take long to fsync.
     const { stall, zab } = this;
     if (stall !== undefined && (zab.isServing || zab.state === 'leading')) this.beginHandOver(stall, 'another');
-  }
-
-  #warnOfLag(): void {
-    const [lagMs, { syncLimitMs }] = [this.#lagMs, this.#ensemble];
-    this.#lagMs = 0;
-    if (lagMs > syncLimitMs) this.zab.local.repeated.write(this.now, lagText, 'warn', lagText, { lagMs, syncLimitMs });
   }
 
   protected override setClock(moment: Moment): void {
@@ -223,8 +214,8 @@ export class Member extends Engine implements Application {
     const { header, txn, digest } = readTxnPayload(entry.payload, 0, entry.payload.length, 'inPlace');
     this.pipeline.deliver(header, txn);
     if (this.pipeline.ordering.kind === 'learning') {
-      this.#lagMs = Math.max(0, this.wall - header.time);
-      this.#host.probe?.applied?.('learner', this.#lagMs, header.zxid);
+      warnOfLag(this.zab.local, this.wall - header.time);
+      this.#host.probe?.applied?.('learner', Math.max(0, this.wall - header.time), header.zxid);
       this.snapshots.committed(1, this.zab.disk.batches.bytesAppended, this.state);
     }
     return this.#digests.agree(header.zxid, digest, this.pipeline.ctx);

@@ -6,7 +6,7 @@ import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
-import { copyMarks, copyOf, epochFiles } from '../log/epoch-files.ts';
+import { copyMarks, copyOf } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
 import { cutKept, keepHistory } from '../log/kept-history.ts';
@@ -20,6 +20,7 @@ import { truncateHistory } from '../log/truncate.ts';
 import { Lane } from './lane.ts';
 import type { Done } from './lane.ts';
 import { LogWriter } from './log-writer.ts';
+import { MetadataFiles } from './metadata-files.ts';
 import { NewestLogWriter } from './newest-log-writer.ts';
 import { purge } from './purge.ts';
 import { SnapshotCancelled, SnapshotFence } from './snapshot-fence.ts';
@@ -27,7 +28,7 @@ import type { PendingSnapshot } from './snapshot-fence.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
 import type { Storage } from './storage.ts';
-import { writeSnapshot, writeAtomically } from './atomic-file.ts';
+import { writeSnapshot } from './atomic-file.ts';
 import type { Compression, StoredFile } from './atomic-file.ts';
 import { rosterFile } from '../log/roster-file.ts';
 
@@ -61,8 +62,7 @@ export class Disk {
   readonly #upkeep = new Lane();
   readonly #newestLog: NewestLogWriter;
   readonly #fence = new SnapshotFence();
-  /** Content of the metadata files (epochs, roster), to restore them if they are deleted. */
-  readonly #metadata = new Map<string, Uint8Array>();
+  readonly #metadata: MetadataFiles;
   #hasSnapshot = false;
   /** A delay by the meter is no stall of the disk. */
   #isDelayed = false;
@@ -77,6 +77,7 @@ export class Disk {
     this.dirs = dirs;
     this.#compression = compression;
     this.#log = new LogWriter(storage, dirs.logDir);
+    this.#metadata = new MetadataFiles(storage, dirs.snapDir);
     this.#newestLog = new NewestLogWriter(storage, dirs, this.#upkeep);
   }
 
@@ -134,13 +135,6 @@ export class Disk {
     if (created !== undefined) yield* this.#newestLog.add(created);
   }
 
-  /** Writes a metadata file in the snapshot directory. */
-  *#writeMetadata(name: string, content: Uint8Array): Steps<StoredFile> {
-    const stored = yield* writeAtomically(this.storage, `${this.dirs.snapDir}/${name}`, [content]);
-    this.#metadata.set(name, content);
-    return stored;
-  }
-
   /** The next append starts a new log file. */
   roll(): void {
     this.#log.roll();
@@ -148,36 +142,15 @@ export class Disk {
 
   writeEpoch(op: DiskOp, file: EpochFile, value: number, done: Done): void {
     invariant(Number.isSafeInteger(value), 'an epoch file holds an integer', { file, value });
-    this.#do(op, this.inTurn(this.#writeEpoch(file, encodeText(String(value)))), done);
+    this.#do(op, this.inTurn(this.#metadata.writeEpoch(file, value)), done);
   }
 
-  *#writeEpoch(file: EpochFile, content: Uint8Array): Steps {
-    if (file === 'acceptedEpoch') return yield* this.#overwrite([file, copyOf(file)], content);
-    if (file !== 'currentEpoch') return void (yield* this.#writeMetadata(file, content));
-    yield* this.#overwrite([file], content);
-    yield* this.#overwrite([copyOf(file)], content);
+  writeRoster(op: DiskOp, text: string, done: Done): void {
+    this.#do(op, this.inTurn(this.#metadata.write(rosterFile, encodeText(text))), done);
   }
 
-  /** A failover waits for four epoch writes in a row. In place, each takes one fsync instead of two. */
-  *#overwrite(names: readonly string[], content: Uint8Array): Steps {
-    const isDone = yield* wait(
-      this.storage.overwrite(
-        names.map((name) => `${this.dirs.snapDir}/${name}`),
-        content,
-      ),
-    );
-    for (const name of names) {
-      if (isDone) this.#metadata.set(name, content);
-      else yield* this.#writeMetadata(name, content);
-    }
-  }
-
-  writeRoster(op: DiskOp, text: string, done: Done<StoredFile>): void {
-    this.#do(op, this.inTurn(this.#writeMetadata(rosterFile, encodeText(text))), done);
-  }
-
-  markNoVote(op: DiskOp, done: Done<StoredFile>): void {
-    this.#do(op, this.inTurn(this.#writeMetadata(copyOf('currentEpoch'), encodeText(copyMarks.noVote))), done);
+  markNoVote(op: DiskOp, done: Done): void {
+    this.#do(op, this.inTurn(this.#metadata.write(copyOf('currentEpoch'), encodeText(copyMarks.noVote))), done);
   }
 
   /** Removes the transactions after `zxid`. */
@@ -320,8 +293,7 @@ export class Disk {
     const names = files.list(snapDir);
     this.#hasSnapshot = snapshotsIn(names).length > 0;
     this.#newestLog.load();
-    for (const name of [...epochFiles, rosterFile].filter((file) => names.includes(file)))
-      this.#metadata.set(name, files.read(`${snapDir}/${name}`, 0, files.size(`${snapDir}/${name}`)));
+    this.#metadata.load(names);
   }
 
   /**
@@ -341,7 +313,7 @@ export class Disk {
   }
 
   *#findLost(wasLogLost: boolean): Steps<string[]> {
-    const expected = [...this.#metadata.keys(), ...(this.#newestLog.isStored ? [newestLogFile] : [])];
+    const expected = [...this.#metadata.names, ...(this.#newestLog.isStored ? [newestLogFile] : [])];
     const listing = wait(this.storage.names(this.dirs.snapDir));
     // The next check would find the log in place, so this one must not fail silently.
     const names = yield* wasLogLost ? this.#unlessFailed(listing) : listing;
@@ -355,7 +327,7 @@ export class Disk {
   }
 
   *#restoreMetadata(names: readonly string[]): Steps {
-    for (const [name, content] of this.#metadata) if (names.includes(name)) yield* this.#writeMetadata(name, content);
+    yield* this.#metadata.restore(names);
     if (names.includes(newestLogFile)) yield* this.#newestLog.store();
   }
 

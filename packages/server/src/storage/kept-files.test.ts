@@ -18,7 +18,8 @@ function scratch() {
 }
 
 test('the deprecated isNewer sees a restored file, even with its old modification time', async () => {
-  const [at, files] = [scratch(), new NodeFiles()];
+  const at = scratch();
+  const files: { isNewer(file: string, other: string): boolean } = new NodeFiles();
   for (const name of ['log.1', 'backup', 'newestLog']) fs.writeFileSync(at(name), 'x');
   await sleep(150);
   expect(files.isNewer(at('log.1'), at('newestLog'))).toBe(false);

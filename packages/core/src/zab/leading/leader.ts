@@ -285,18 +285,7 @@ export class Leader implements Role, Leading {
     this.#nextCheck = now + options.tickMs;
     if (!this.#broadcast!.hasQuorum)
       return this.#parts.node.leave('quorum lost: too few synchronized followers are connected');
-    this.#grantEpochClaim();
-  }
-
-  /** Starts a new epoch for a member that cannot join because it has accepted a higher one. */
-  #grantEpochClaim(): void {
-    const { local } = this;
-    const sid = local.claims.due(local.now, (member) => this.#parts.node.election.lookedAt(member));
-    if (sid === undefined) return;
-    local.stats.disloyalVoters++;
-    local.claims.granted(local.now);
-    local.claims.adopt(local.epochs.accepted);
-    this.#parts.app.beginHandOver(`server ${sid} has accepted a higher epoch: starting a new epoch to let it join`);
+    grantEpochClaim(this.#parts);
   }
 
   #dropLate(): void {
@@ -327,6 +316,16 @@ export class Leader implements Role, Leading {
     }
     this.#learners.clear();
   }
+}
+
+/** Starts a new epoch for a member that cannot join because it has accepted a higher one. */
+function grantEpochClaim({ local, node, app }: RoleParts): void {
+  const sid = local.claims.due(local.now, (member) => node.election.lookedAt(member));
+  if (sid === undefined) return;
+  local.stats.disloyalVoters++;
+  local.claims.granted(local.now);
+  local.claims.adopt(local.epochs.accepted);
+  app.beginHandOver(`server ${sid} has accepted a higher epoch: starting a new epoch to let it join`);
 }
 
 /** Voters that have acknowledged the epoch without a last zxid, which discovery does not count. */
