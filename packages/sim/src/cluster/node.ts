@@ -13,7 +13,7 @@ import type { Ending, ProcessOwner } from './process.ts';
 import { temporaryFiles } from './storage.ts';
 import type { World } from './world.ts';
 
-/** How long a server whose volume is full waits before it starts again. */
+/** The backoff of a server whose volume is full. */
 const roomWaitMs = 1000;
 
 export class SimNode implements Place, ProcessOwner {

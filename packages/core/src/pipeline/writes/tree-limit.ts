@@ -47,7 +47,7 @@ export class TreeLimit {
   readonly #accounts = new Map<bigint, Account>();
   readonly #creators = new Map<string, Account>();
   #limit = 0;
-  /** Where the reserve starts: at the limit, or on top of a tree that was too large when the limit took effect. */
+  /** The start of the reserve: at the limit, or on top of a tree that was too large when the limit took effect. */
   #reserveFrom = 0;
 
   constructor(ctx: Context) {

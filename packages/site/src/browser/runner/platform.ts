@@ -81,7 +81,7 @@ function ensembleOptions(sid: number, settings: Settings): EnsembleOptions {
     electionMinMs: 200,
     electionMaxMs: 60_000,
     electionFinalizeMs: 200,
-    commitLogCount: 20_000,
+    commitLogCount: 2 ** 31 - 1,
     commitLogBytes: 32 << 20,
     forceSnapshotSync: false,
     counterMax: 0xffefffff,
