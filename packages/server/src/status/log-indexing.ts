@@ -12,8 +12,8 @@ import { cachesOf, lastLoggedOf } from './committed-log.ts';
 import { timeShare } from '../util/time-share.ts';
 
 const intervalMs = { usual: 2000, afterError: 60_000 };
-/** Bulk work gets a fifth of a busy thread, so indexing takes about a hundredth. */
-const busyRoundMs = 100;
+/** Bulk work gets a fifth of a busy thread, so indexing takes under a hundredth. */
+const busyRoundMs = 50;
 
 /** Returns a function that stops the indexing. */
 export function startIndexing(host: EngineHost, logger: Logger): () => void {
@@ -60,7 +60,7 @@ class Indexing {
     const deadline = performance.now() + busyRoundMs;
     const hasTime = (): boolean => !timeShare.isBusy || performance.now() < deadline;
     for (const file of files.reverse()) {
-      if (file.zxid > upTo || this.#indexed.get(file.path)! >= upTo) continue;
+      if (file.zxid > upTo || this.#indexed.get(file.path)! >= upTo || (timeShare.isBusy && !file.isFinished)) continue;
       let isComplete = true;
       const blocks = await reader.fileReader.index(file, upTo, () => (isComplete = isCurrent() && hasTime()));
       if (!isComplete || !isCurrent()) return;
