@@ -23,6 +23,8 @@ it.each([
   ['a delayed LEADERINFO extends initLimit', 47023515],
   ['a delayed snapshot fsync begins after the healing', 44010882],
   ['a leader holds a large proposal that it has not sent yet', 46004262],
+  ['a leader that succeeds itself applies its history before its currentEpoch is durable', 226480355],
+  ['an observer needs a snapshot after a handover', 226483757],
 ])('no rule breaks when %s', (_, seed) => {
   expect(runSeed(seed).verdict, reproduction(seed)).toBe('pass');
 });

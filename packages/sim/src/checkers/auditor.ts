@@ -154,8 +154,8 @@ export class Auditor {
     // Check the last commits of a leader first: it may commit and step down while handling one event.
     if (view.leads === machine.epoch && applied > view.applied)
       state.applied(this.ghost, view, applied, machine.digest);
-    // Forget the leadership if the role or the epoch has changed: a re-elected leader must be established again.
-    if (machine.role !== 'leading' || machine.epoch !== view.leads) view.leads = undefined;
+    // Forget the leadership once it has ended: a re-elected leader must be established again.
+    if (machine.role !== 'leading' || machine.epoch !== view.leads || !machine.isServing) view.leads = undefined;
     if (machine.role === 'leading' && view.leads === undefined && machine.isServing)
       epochs.serves(this.ghost, sid, machine.epoch);
     // A looking or leading server has closed its connection to the old leader, even if the network has yet to report

@@ -67,6 +67,8 @@ function undisturbed(drill: Drill, leader: SimNode, probes: readonly Probe[]): v
   const { ghost } = cluster.auditor;
   const next = leader.process!.machine!.epoch + 1;
   const stops = voters > 2 && random.chance(25);
+  const commitsBefore = ghost.committed.length;
+  for (const { sid } of drill.members) delete ghost.server(sid).cutBy;
   leader.process!.handOver(stops ? Infinity : 10 * tickMs);
   cluster.run(busyMs);
   cluster.runUntil(() => ghost.established.has(next), 2 * stepMs);
@@ -79,7 +81,11 @@ function undisturbed(drill: Drill, leader: SimNode, probes: readonly Probe[]): v
   ghost.mark('an undisturbed handover');
   if ((ghost.established.get(next) ?? leader.sid) === leader.sid)
     fail(`server ${leader.sid} handed over, but no other server leads epoch ${next}`);
-  const lost = probes.find(({ isStopped, servers }) => isStopped && !(stops && servers.includes(leader.sid)));
+  // A learner that joins after the commit log has moved on gets a new tree, which ends its connections.
+  const hasMovedOn = ghost.committed.length - commitsBefore > cluster.knobs.commitLogCount;
+  const isExcused = (sid: number): boolean =>
+    (stops && sid === leader.sid) || (hasMovedOn && ghost.server(sid).cutBy === 'snap');
+  const lost = probes.find(({ isStopped, servers }) => isStopped && !servers.some(isExcused));
   if (lost !== undefined)
     fail(`${lost.user} lost its connection to server ${lost.servers[0]} during the handover of leader ${leader.sid}`);
 }

@@ -141,6 +141,8 @@ test('an unfinished reconfiguration needs an empty server', async () => {
   await old.start();
   await corral([old], 'create', '/a', 'kept');
   await old.stop();
+  // A leader writes these two files when it proposes a second voter.
+  writeFileSync(join(old.dataDir, 'version-2/onlyVoter'), '0');
   writeFileSync(join(old.dir, 'zoo.cfg.dynamic.next'), [...joiner.lines, 'version=200000000'].join('\n'));
   await old.launch(join(old.dir, 'zoo.cfg'));
   await joiner.launch();
