@@ -1,4 +1,4 @@
-// Deletes shortly before an accident that may or may not belong to it.
+// Deletes before an accident that may or may not belong to it.
 
 import { describe, expect, it } from 'vitest';
 import { printedCommand } from './advice.ts';
@@ -33,6 +33,16 @@ describe('a restore', () => {
     expect(await restore('to revert them too')).toEqual([6, 14]);
   });
 
+  it('asks about an attempt that was interrupted hours ago', async () => {
+    const { zk, plain, skip, restore } = await backlog(0);
+    const names = Array.from({ length: 14 }, (_, at) => `/app/q/table${at}`);
+    for (const path of names) await zk.create(path);
+    for (const path of names.slice(2)) await zk.delete(path);
+    skip(7200);
+    await plain('rm -r -y /app');
+    expect(await restore('to revert them too')).toEqual([6, 14]);
+  });
+
   it('asks about an attempt that an ACL stopped', async () => {
     const { zk, plain, restore } = await backlog(2);
     await zk.ensurePath('/app/safe/x');
@@ -54,6 +64,7 @@ describe('a restore', () => {
   it.each([
     [1, 1.5],
     [12, 0.5],
+    [1, 7200],
   ])('asks about %i deletes of the same session, each followed by %f seconds', async (count, seconds) => {
     const { zk, take, restore } = await backlog();
     await take(count, seconds);

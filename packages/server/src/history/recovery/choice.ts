@@ -36,7 +36,7 @@ export interface LeftOut extends Deletes {
   readonly paths: readonly string[];
 }
 
-/** Deletes that are further apart are no cause for doubt, unless one has failed. */
+/** Deletes that are further apart need more evidence to cause doubt. */
 export const nearMs = 3_600_000;
 
 const isNear = (a: Run, b: Run): boolean => Math.max(a.first.time - b.last.time, b.first.time - a.last.time) <= nearMs;
@@ -88,10 +88,12 @@ function doubtsAbout(main: Run, runs: readonly Run[]): [Run, Doubt][] {
     ((main.reachedTop || main.hasFailed) && isBulk(run) && stoppedBefore(run, main)) ||
     // The server deletes a container because a client has emptied it.
     (main.first.session === 0n && !run.seemsConsumed);
-  const attempts = others.filter((run) => isAttempt(run) && (run.hasFailed || isNear(run, main)));
-  const bySession = new Map([...attempts, main].map((run) => [run.deleter, run]));
+  const isEvident = (run: Run): boolean => run.hasFailed || (seemsUnfinished(run) && isBulk(run));
+  const attempts = others.filter((run) => isAttempt(run) && (isEvident(run) || isNear(run, main)));
+  // All of a session's runs count, so a pause can stop a restore but never chooses its deletes.
+  const sessions = new Set([...attempts, main].map(({ deleter }) => deleter));
   return others
-    .filter((run) => bySession.has(run.deleter) && (run.hasFailed || isNear(run, bySession.get(run.deleter)!)))
+    .filter(({ deleter }) => sessions.has(deleter))
     .map((run) => [run, run.deleter === main.deleter ? 'sameSession' : 'unfinished']);
 }
 
