@@ -18,7 +18,7 @@ type Change = RouteInput<'POST /subtree/plan'>['body']['change'];
 
 const width = sized('AGED_WIDTH', { ci: 1000, full: 100_000 });
 /** A check tries each pair of the four ACLs a few times, whatever the number of nodes. */
-const trialsMax = 300;
+const [trialsMax, refusalMax] = [300, 30];
 
 let aged: Awaited<ReturnType<typeof startAged>>;
 let kills = 0;
@@ -52,11 +52,29 @@ async function run(line: string, exitCode = 0): Promise<string> {
   const [{ code, output }, logged] = await aged.logged(() => launch(line).result);
   console.log(line, JSON.stringify(logged));
   expect(code, `${line}: ${output.slice(-2000)}`).toBe(exitCode);
-  const announced = /(?<=with )\d+(?= operation)|^\d+(?= deleted$)/m.exec(output)?.[0] ?? 0;
+  const announced = /(?<=with )\d+(?= operation)/.exec(output)?.[0] ?? 0;
   expect(logged.operations, line).toBe(line.includes('--dry-run') ? 0 : Number(announced));
-  expect(logged.failed, line).toBeLessThan(trialsMax);
+  const trials = Number(/\d+(?= trial operation)/.exec(output)?.[0] ?? 0);
+  expect(trials, line).toBeLessThan(trialsMax);
+  // A refused command has no plan.
+  expect(logged.failed, line).toBeLessThanOrEqual(exitCode === 0 ? trials : refusalMax);
   expect(logged.largest, line).toBeLessThan(3100);
   return output;
+}
+
+/** The same for the two requests of a console. */
+async function expectCost<Plan extends { id: string; operations: number; trials: number }>(
+  show: () => Promise<Plan>,
+  apply: (id: string) => Promise<unknown>,
+): Promise<Plan> {
+  const [plan, logged] = await aged.logged(async () => {
+    const shown = await show();
+    await apply(shown.id);
+    return shown;
+  });
+  expect(logged.operations).toBe(plan.operations);
+  expect(logged.failed).toBeLessThanOrEqual(Math.min(plan.trials, trialsMax));
+  return plan;
 }
 
 async function counterOf(path: string): Promise<number> {
@@ -85,14 +103,12 @@ test.each(['remote', 'member'])('so does the %s console', async (name) => {
   const http =
     remote?.http ??
     new HttpClient(`http://127.0.0.1:${aged.member.adminPort}`, { authorization: `digest ${credential}` });
-  const expectCost = async ({ operations }: { operations: number }, apply: () => Promise<unknown>): Promise<void> => {
-    const [, logged] = await aged.logged(apply);
-    expect([logged.operations, logged.failed < trialsMax]).toEqual([operations, true]);
-  };
   const apply = async (change: Change) => {
-    const plan = await http.call('POST /subtree/plan', { body: { change } });
-    await expectCost(plan, () => http.call('POST /subtree/apply', { body: { change, plan: plan.id } }));
-    return plan.warnings.map(({ reason }) => reason);
+    const { warnings } = await expectCost(
+      () => http.call('POST /subtree/plan', { body: { change } }),
+      (plan) => http.call('POST /subtree/apply', { body: { change, plan } }),
+    );
+    return warnings.map(({ reason }) => reason);
   };
   const path = `/${name}`;
   const nodes = (await http.call('POST /subtree/export', { body: { path } })).nodes.map((one) => JSON.stringify(one));
@@ -106,8 +122,10 @@ test.each(['remote', 'member'])('so does the %s console', async (name) => {
   await apply({ action: 'delete', path });
   expect((await http.problem('GET /history/restore', { query: { path } })).detail).toContain('the limit is 100000 ');
   const query = { path, largeCounters: 'skip' } as const;
-  const plan = await http.call('GET /history/restore', { query });
-  await expectCost(plan, () => http.call('POST /history/restore', { body: { ...query, plan: plan.id } }));
+  await expectCost(
+    () => http.call('GET /history/restore', { query }),
+    (plan) => http.call('POST /history/restore', { body: { ...query, plan } }),
+  );
   expect((await apply({ action: 'move', path, to: `${path}-3` })).includes('types')).toBe(name === 'remote');
   expect(await counterOf(`${path}-3/jobs`)).toBe(5000);
 });

@@ -142,6 +142,7 @@ export const restorePlan = z
     totals: z.object({ create: count, setData: count, setAcl: count, delete: count, advanceSequence: count }),
     transactions: count.describe('The restore is atomic if this is 1'),
     operations: count.describe('The operations in these transactions. In an unchecked plan, as under an Apache leader'),
+    trials: count.describe('The most operations that checks add to the log, now and when the plan is applied'),
     warnings: z
       .array(
         z.object({

@@ -97,6 +97,7 @@ export const subtreeRoutes = {
       totals: restorePlan.shape.totals,
       transactions: count,
       operations: count.describe('The operations in these transactions'),
+      trials: restorePlan.shape.trials,
       warnings: restorePlan.shape.warnings,
       ephemerals: count.describe('The number of ephemeral nodes among the deleted ones'),
       ...leftOut,

@@ -1,10 +1,9 @@
 // Runs the writer's check for a command, and prints its warnings and the cost of the plan.
 
-import { checkPlan as check, readerPreview, warningText } from '@corral/server/history';
+import { checkDeletes, checkDryRun, checkPlan as check, warningText } from '@corral/server/history';
 import type { Checked, CounterOptions, Plan } from '@corral/server/history';
 import type { Task } from '../connection/with-client.ts';
 import type { Context } from '../lib/context.ts';
-import { hasCode } from '../lib/exit-codes.ts';
 import { warn } from '../lib/user-input.ts';
 import { counted, line } from '../lib/verb.ts';
 import { throwUnchanged } from '../nodes/write.ts';
@@ -15,18 +14,12 @@ export interface PlanFlags extends CounterOptions {
 }
 
 /** Throws the error that a write would get. A dry run without any write permission gets a warning instead. */
-export async function checkPlan(task: Task, plan: Plan, flags: PlanFlags): Promise<Checked> {
-  const tree = liveTree(task);
-  try {
-    return await check(tree, plan, flags);
-  } catch (error) {
-    const mayPreview = flags.dryRun === true && hasCode(error, 'NoAuth');
-    return (mayPreview ? await readerPreview(tree, plan, flags) : undefined) ?? throwUnchanged(error);
-  }
-}
+export const checkPlan = (task: Task, plan: Plan, flags: PlanFlags): Promise<Checked> =>
+  (flags.dryRun === true ? checkDryRun : check)(liveTree(task), plan, flags).catch(throwUnchanged);
 
-export const costText = ({ cost }: Checked): string =>
-  `${counted(cost.transactions, 'transaction')} with ${counted(cost.operations, 'operation')}`;
+export const costText = ({ cost, trials }: Pick<Checked, 'cost' | 'trials'>): string =>
+  `${counted(cost.transactions, 'transaction')} with ${counted(cost.operations, 'operation')}` +
+  (trials === 0 ? '' : `, after at most ${counted(trials, 'trial operation')}`);
 
 /** The warnings that a command has printed. `sync --watch` would repeat them in every pass. */
 const printed = new WeakMap<Context, Set<string>>();
@@ -44,6 +37,11 @@ export function showWarnings({ warnings }: Checked, context: Context, shown = (p
 export async function announcePlan(task: Task, plan: Plan, context: Context, flags: PlanFlags): Promise<Checked> {
   const checked = await checkPlan(task, plan, flags);
   showWarnings(checked, context);
-  if (checked.cost.operations > 0) context.stderr.write(line(`plan: ${costText(checked)}`));
+  if (checked.cost.operations + checked.trials > 0) context.stderr.write(line(`plan: ${costText(checked)}`));
   return checked;
+}
+
+export async function announceDeletes(task: Task, paths: readonly string[], context: Context): Promise<void> {
+  const checked = await checkDeletes(liveTree(task), paths).catch(throwUnchanged);
+  context.stderr.write(line(`plan: ${costText(checked)}`));
 }

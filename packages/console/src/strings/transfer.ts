@@ -43,8 +43,8 @@ export const t = strings({
     (count: number) => `输入选中的节点数 ${count} 以确认`,
   ],
   operations: [
-    (count: string) => `Operations on the server: ${count}.`,
-    (count: string) => `服务器上的操作数：${count}。`,
+    (count: string, trials: string) => `Operations on the server: ${count}. Trial operations: at most ${trials}.`,
+    (count: string, trials: string) => `服务器上的操作数：${count}。预检操作数：最多 ${trials}。`,
   ],
   largeCounters: ['Sequence counters above the limit', '超过上限的序号计数器'],
   withoutPlan: ['Delete without a plan…', '不经计划直接删除…'],

@@ -34,7 +34,7 @@ export { changesScope, commonAncestor, subtreeScope } from './scope.ts';
 export type { CounterOptions } from './writer/advances.ts';
 export { Interrupted, applyPlan, collisionText } from './writer/apply.ts';
 export type { Outcome } from './writer/apply.ts';
-export { checkDeletes, checkPlan, readerPreview } from './writer/check.ts';
+export { checkDeletes, checkDryRun, checkPlan } from './writer/check.ts';
 export type { Checked } from './writer/check.ts';
 export { goalOfCopy, overwrites, planOfMove, sparingRoot } from './writer/copy.ts';
 export type { CopyOptions } from './writer/copy.ts';

@@ -10,7 +10,6 @@ import { warn } from '../../lib/user-input.ts';
 import { parseVersion } from '../../lib/values.ts';
 import { confirmed, examples } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
-import type { Task } from '../../connection/with-client.ts';
 
 interface RmFlags {
   readonly version: string;
@@ -33,12 +32,15 @@ export function registerRm(program: Command, context: Context): void {
       if (flags.recursive === true && path === '/') throw new UsageError('the root cannot be deleted');
       const deleted = await withClient(globals, 'one command', async ({ client, call }) => {
         const below = flags.recursive === true ? await listBelow(client, path, call) : [];
+        below.reverse();
+        if (below.length > 0) {
+          const { announceDeletes } = await import('../../transfer/check-plan.ts');
+          await announceDeletes({ client, call }, [...below, path], context);
+        }
         const question = `Delete ${below.length + 1} nodes at and below ${path}`;
         if (below.length > 0 && !(await confirmed(context, globals, question))) return 0;
         // Check --version first, so that a mismatch fails before any child is deleted.
         if (below.length > 0 && version !== 'any') await client.multi().check(path, version).commit(call);
-        below.reverse();
-        if (below.length > 0) await checkDeletes({ client, call }, [...below, path]);
         try {
           await deleteAll(client, below, call);
           await client.delete(path, { version, ...call });
@@ -59,15 +61,6 @@ async function listBelow(client: Client, path: string, call: CallOptions): Promi
   const below: string[] = [];
   for await (const found of descendants(client, path, call)) below.push(found);
   return below;
-}
-
-async function checkDeletes(task: Task, paths: readonly string[]): Promise<void> {
-  const [writer, { liveTree }, { throwUnchanged }] = await Promise.all([
-    import('@corral/server/history'),
-    import('../../transfer/live-tree.ts'),
-    import('../../nodes/write.ts'),
-  ]);
-  await writer.checkDeletes(liveTree(task), paths).catch(throwUnchanged);
 }
 
 /** `paths` lists children before their parents. Nodes already deleted by another client are ignored. */

@@ -167,6 +167,7 @@ async function show({ flags, globals, context }: Reverting, found: Revert, check
       totals,
       operations,
       transactions,
+      trials: checked.trials,
       skipped,
       collisions,
       ...found.json,

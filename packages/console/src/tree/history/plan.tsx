@@ -18,8 +18,9 @@ export function Steps({
   totals,
   transactions,
   operations: count,
+  trials,
   isBrief,
-}: Pick<RestorePlan, 'steps' | 'totals' | 'transactions' | 'operations'> & { readonly isBrief?: boolean }) {
+}: Pick<RestorePlan, 'steps' | 'totals' | 'transactions' | 'operations' | 'trials'> & { readonly isBrief?: boolean }) {
   const used = (Object.keys(totals) as (keyof typeof totals)[]).filter((op) => totals[op] > 0);
   const total = used.reduce((sum, op) => sum + totals[op], 0);
   return (
@@ -42,7 +43,8 @@ export function Steps({
       </ol>
       {total > steps.length && <Extent count={steps.length} total={total} />}
       <p class="muted">
-        {transactions > 1 ? t.notAtomic(formatCount(transactions)) : t.atomic} {transfer.operations(formatCount(count))}
+        {transactions > 1 ? t.notAtomic(formatCount(transactions)) : t.atomic}{' '}
+        {transfer.operations(formatCount(count), formatCount(trials))}
       </p>
     </>
   );

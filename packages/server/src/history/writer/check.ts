@@ -12,18 +12,21 @@ import { aclPathOf, emptyNode, opNameOf, readsGuards, tryOut } from './requests.
 import type { Operation, Refusal } from './requests.ts';
 import { scheduleOf } from './schedule.ts';
 import type { Schedule } from './schedule.ts';
-import { Trials } from './trials.ts';
+import { Trials, metered } from './trials.ts';
 import { warningOf } from './warnings.ts';
 
 export interface Checked extends Schedule {
   readonly cost: Cost;
+  /** The most operations that the check itself has added to the server's log. */
+  readonly trials: number;
 }
 
 function refuse(tree: LiveTree, refusal: Refusal | undefined): void {
   if (refusal !== undefined) throw tree.error(refusal.code, opNameOf(refusal.operation), refusal.operation.path);
 }
 
-export async function checkPlan(tree: LiveTree, plan: Plan, options: CounterOptions = {}): Promise<Checked> {
+export async function checkPlan(target: LiveTree, plan: Plan, options: CounterOptions = {}): Promise<Checked> {
+  const tree = metered(target);
   const { steps, live, goal } = plan;
   const { quotas, unknown } = await quotasOf(tree, plan);
   const tops = quotas.map(({ top }) => top);
@@ -44,7 +47,7 @@ export async function checkPlan(tree: LiveTree, plan: Plan, options: CounterOpti
     if (exceeded.size > 0 || (quotas.length > 0 && steps.some((step) => addedBytes(step) < 0)))
       packing = { ...packing, operationsMax: 1 };
   }
-  return { ...schedule, packing, warnings, cost: await costOf(schedule.operations, packing) };
+  return { ...schedule, packing, warnings, cost: await costOf(schedule.operations, packing), trials: tree.count() };
 }
 
 /**
@@ -67,22 +70,36 @@ export async function previewPlan(
   const schedule = await scheduleOf(permissive, plan, { ...options, largeCounters, isOneStep });
   const known = schedule.warnings.filter(({ reason }) => reason !== 'closed' || isOneStep !== undefined);
   const cost = await costOf(schedule.operations, schedule.packing);
-  return { ...schedule, cost, warnings: [{ reason: 'unchecked', paths: [] }, ...known] };
+  return { ...schedule, cost, trials: 0, warnings: [{ reason: 'unchecked', paths: [] }, ...known] };
 }
 
-/** The preview for a client that may take no step of the plan; undefined for any other. */
-export async function readerPreview(tree: LiveTree, plan: Plan, options: CounterOptions): Promise<Checked | undefined> {
+/** Like `checkPlan`, but a client that may take no step of the plan gets the preview. */
+export async function checkDryRun(target: LiveTree, plan: Plan, options: CounterOptions): Promise<Checked> {
+  const tree = metered(target);
+  const checked = await checkPlan(tree, plan, options).catch(async (error: unknown) => {
+    if ((error as { code?: unknown }).code !== 'NoAuth' || !(await isReader(tree, plan))) throw error;
+    return previewPlan(tree, plan, options, await readsGuards(tree));
+  });
+  return { ...checked, trials: tree.count() };
+}
+
+async function isReader(tree: LiveTree, plan: Plan): Promise<boolean> {
   const direct = plan.steps.filter((step) => step.path === '/' || plan.live.has(aclPathOf(step)));
   const operations = direct.map(({ op, path, after = emptyNode }) => ({ op, path, node: after }));
   for (const sample of await new Trials(tree).samples(operations, plan.live))
-    if ((await tryOut(tree, [sample]))?.code !== 'NoAuth') return undefined;
-  return previewPlan(tree, plan, options, await readsGuards(tree));
+    if ((await tryOut(tree, [sample]))?.code !== 'NoAuth') return false;
+  return true;
 }
 
-/** The same check for deletes without a plan. */
-export async function checkDeletes(tree: LiveTree, paths: readonly string[]): Promise<void> {
+/** The same check for deletes that are sent one by one. */
+export async function checkDeletes(
+  target: LiveTree,
+  paths: readonly string[],
+): Promise<Pick<Checked, 'cost' | 'trials'>> {
+  const tree = metered(target);
   const parents = [...new Set(paths.map(parentPath))];
   const acls = new Map((await tree.stat(parents)).map((stat, at) => [parents[at], stat]));
   const deletes = paths.map((path): Operation => ({ op: 'delete', path, node: emptyNode }));
   refuse(tree, await new Trials(tree).refusal(deletes, acls));
+  return { cost: { transactions: paths.length, operations: paths.length }, trials: tree.count() };
 }

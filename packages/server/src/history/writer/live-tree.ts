@@ -40,6 +40,8 @@ export interface LiveTree {
   readonly hidesTypes: boolean;
   /** Aborts when the user stops the process. It is called only by a run that must clean up first. */
   readonly interrupted?: () => AbortSignal;
+  /** Called for each transaction, whether or not it commits. */
+  readonly onSend?: (operations: number) => void;
   /** Builds the error that the caller's users expect for a code. */
   error(code: ErrorCode | 'TooLarge', op: OpName, path: string, message?: string): Error;
 }

@@ -148,6 +148,7 @@ export async function commit(tree: LiveTree, batch: Batch): Promise<number | Ref
   const parts = groups.flat();
   const { body, plainBytes } = encode(tree, parts);
   const sent = (await tree.accepts(headerBytes + body.length)) ? body : body.subarray(0, plainBytes);
+  tree.onSend?.(parts.length);
   const reply = await tree.send(parts.length > 1 ? 'multi' : opNameOf(parts[0]), batch[0].path, sent);
   if (typeof reply === 'string') return { code: reply, operation: batch.find(({ op }) => op !== 'check') ?? batch[0] };
   if (parts.length === 1) return reply.zxid;

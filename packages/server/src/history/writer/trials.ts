@@ -26,6 +26,29 @@ const trialOf = ({ op, path, node }: Operation): Operation => ({
   node: { ...node, data: null, acl: holdOf(node.acl) === undefined ? node.acl : [...node.acl, ...openAcl] },
 });
 
+/** Counts the operations that a check can add to the server's log. */
+export function metered(tree: LiveTree): LiveTree & { readonly count: () => number } {
+  let [count, probedBytes] = [0, batchBytes];
+  return {
+    ...tree,
+    count: () => count,
+    onSend(operations) {
+      count += operations;
+      tree.onSend?.(operations);
+    },
+    // A client may need a failing write to answer either of these.
+    async accepts(bytes) {
+      const isAccepted = await tree.accepts(bytes);
+      if (isAccepted && bytes > probedBytes) [count, probedBytes] = [count + 1, bytes];
+      return isAccepted;
+    },
+    identities() {
+      count++;
+      return tree.identities();
+    },
+  };
+}
+
 export class Trials {
   readonly #tree: LiveTree;
   readonly #quotaPaths: readonly string[];

@@ -40,7 +40,7 @@ export async function checkForCaller(
   }
 }
 
-export function stepsJson({ plan, cost, warnings }: Checked, call: TreeCall) {
+export function stepsJson({ plan, cost, trials, warnings }: Checked, call: TreeCall) {
   const listed = plan.steps.slice(0, listedMax);
   const bytesMax = Math.floor(listedBytes / listed.length);
   return {
@@ -53,6 +53,8 @@ export function stepsJson({ plan, cost, warnings }: Checked, call: TreeCall) {
     })),
     totals: totalsOf(plan),
     ...cost,
+    // The request that applies the plan checks it again.
+    trials: 2 * trials,
     warnings: warnings.map((warning) => ({
       reason: warning.reason,
       message: warningText(warning),
