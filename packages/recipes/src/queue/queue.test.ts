@@ -103,6 +103,17 @@ describe('a queue', () => {
     expect((await jobs.peek()).map(({ value }) => value)).toEqual(['first', 'b', 'c']);
   });
 
+  it('stores values as they were at the call', async () => {
+    const jobs = queue(stage.zk, '/q');
+    const job = { id: 1 };
+    const batch = [job];
+    const puts = [jobs.putAll(batch), jobs.put(job, { delay: 10 })];
+    batch.length = 0;
+    job.id = 2;
+    await Promise.all(puts);
+    expect((await jobs.peek()).map(({ value }) => value)).toEqual([{ id: 1 }, { id: 1 }]);
+  });
+
   it('throws QueueFullError at maxItems', async () => {
     const jobs = queue<string>(stage.zk, '/q', { maxItems: 2 });
     await jobs.putAll(['a', 'b']);

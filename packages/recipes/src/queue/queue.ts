@@ -197,11 +197,12 @@ export class Queue<T> {
     const { priority = defaults.priority, delay = 0, key = null, signal } = options;
     const { acl, layout } = this.#context;
     signal?.throwIfAborted();
-    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
-    const path = join(await this.#pickShard(values.length, signal), protectedName(this.#zk.clock.uuid(), base));
+    // Before the first await, because the caller may reuse its array or its values.
     const data = values.map((value) =>
       encodeEnvelope({ attempts: 0, key, error: null, payload: this.#codec.encode(value) }),
     );
+    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
+    const path = join(await this.#pickShard(data.length, signal), protectedName(this.#zk.clock.uuid(), base));
     const fill = (tx: Multi): void => {
       if (key !== null) tx.create(join(layout.keys, keyName(key)), '', { acl });
       for (const each of data) tx.create(path, each, { mode: 'persistentSequential', acl });
