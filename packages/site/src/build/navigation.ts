@@ -24,7 +24,9 @@ export function menuOf(root: string, language: Language): MenuGroup[] {
     return { source, title: (title ?? words).replaceAll('`', '') };
   };
   const listed = new Set([index]);
-  const sections = read(index).split(/^## /m).slice(1);
+  const sections = read(index)
+    .split(/^###? /m)
+    .slice(1);
   const groups = sections.map((section) => ({
     title: section.split('\n')[0],
     entries: [...section.matchAll(/\[([^\]]+)\]\(([^)]+)\)/g)].flatMap(([, words, link]) => {
