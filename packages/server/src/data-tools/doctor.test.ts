@@ -60,6 +60,14 @@ describe('diagnosing', () => {
     expect(everyByte()).toEqual(before);
   });
 
+  test('the advice for a damaged member is to synchronize before any repair', () => {
+    use('damaged/flipped-payload-byte');
+    expect(describeDiagnosis(diagnose({ dataDir }))).not.toContain('start this member');
+    for (const name of ['acceptedEpoch', 'currentEpoch']) fs.writeFileSync(at(name), '0');
+    const lines = describeDiagnosis(diagnose({ dataDir })).match(/.*--repair/g);
+    expect(lines).toEqual(Array(2).fill(expect.stringContaining('start this member')));
+  });
+
   test('a damaged snapshot is a problem even when a server can start without it', () => {
     use('damaged/snapshot-flipped-byte');
     const diagnosis = diagnose({ dataDir });

@@ -110,28 +110,34 @@ interface Start {
   readonly refused: RefusalFacts | undefined;
 }
 
+/** Comes before any advice to repair, which loses transactions that the other members still have. */
+const rejoin = 'if the other members form a quorum, start this member without a repair';
+
 function tryStart(files: Files, snapDir: string, logDir: string): Start {
+  const isMember = files.list(snapDir).includes('acceptedEpoch');
   try {
     const { lastZxid, notes, snapshotFile, replayed, missingFile } = recover(
       files,
-      { snapDir, logDir, readOnly: true, needsAllFiles: !files.list(snapDir).includes('acceptedEpoch') },
+      { snapDir, logDir, readOnly: true, needsAllFiles: !isMember },
       emptyTarget,
     );
     const from = snapshotFile === undefined ? 'without a snapshot' : `from ${snapshotFile}`;
     const text = `a server would start ${from}, replay ${replayed} transactions and be at ${formatZxid(lastZxid)}`;
     const found = notes.map((note): Finding => ({ level: 'note', file: logDir, text: note }));
-    const lost =
-      'is missing or empty, so transactions may be lost and a member has no vote: put it back, or use --repair';
+    const lost = `is missing or empty, so transactions may be lost and a member has no vote: ${rejoin}, and it synchronizes. Otherwise put the file back, or use --repair`;
     if (missingFile !== undefined) found.push({ level: 'problem', file: missingFile, text: lost });
     return { findings: [...found, { level: 'ok', file: snapDir, text }], lastZxid, refused: undefined };
   } catch (error) {
     if (!(error instanceof RecoveryRefused)) throw error;
+    const advice = `${rejoin}: unless setAsideDamage=false, it sets this data aside and synchronizes. Otherwise, ${error.facts.advice.replace(/^in an ensemble: .*?; standalone: /, '')}`;
+    const { facts, message } =
+      isMember && error.facts.isDamage === true ? new RecoveryRefused({ ...error.facts, advice }) : error;
     const finding: Finding = {
       level: 'problem',
-      file: error.facts.file,
-      text: `a server would not start: ${error.message}`,
+      file: facts.file,
+      text: `a server would not start: ${message}`,
     };
-    return { findings: [finding], lastZxid: undefined, refused: error.facts };
+    return { findings: [finding], lastZxid: undefined, refused: facts };
   }
 }
 
