@@ -134,6 +134,11 @@ test('doctor names a setting for which corral server would refuse to start', asy
   put('conf/java.env', 'SERVER_JVMFLAGS=-Dzookeeper.snapCount=50000');
   await expect(server({}, 'conf/zoo.cfg')).rejects.toThrow('snapCount=50000');
   expect(await doctor()).toMatch(/^note corral server would not start.*snapCount=50000/m);
+  put('bin/zkServer.sh', `ZOOMAIN=${mainClass}`);
+  expect(await doctor()).toMatch(/^problem corral server would not start.*snapCount=50000\n.*--run-start-files/m);
+  expect(await doctor(true)).not.toMatch(/^problem/m);
+  rmSync(join(cwd, 'bin/zkServer.sh'));
+  expect(await doctor()).toMatch(/^problem/m);
   put('conf/zoo.cfg', `dataDir=${cwd}/kept\nclientPort=1\nsnapCount=50000\n`);
   expect(await doctor()).not.toContain('would not start');
 });

@@ -1,7 +1,9 @@
 // Checks a zoo.cfg and the files that belong to it, for `corral doctor --config` and `corral migrate check --config`.
 
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ConfigError, loadConfig, voteNotes } from '@corral/server';
+import { isImageConfig, textOf } from '../../installation/files.ts';
 import { inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
 import type { InspectOptions } from '../../installation/inspect.ts';
 import { serverEnv } from '../../installation/installation.ts';
@@ -11,7 +13,12 @@ import type { Findings } from '../../installation/review.ts';
 import type { Context, ProcessState } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 
-export async function reviewFile(file: string, options: InspectOptions, context: Context): Promise<Findings> {
+interface ReviewOptions extends InspectOptions {
+  /** The server will run in the unit of `init --from`, which has the properties of the start files. */
+  readonly isTakeover?: boolean;
+}
+
+export async function reviewFile(file: string, options: ReviewOptions, context: Context): Promise<Findings> {
   const { env } = context;
   const own = { env: { ...env }, cwd: process.cwd() };
   const argv = [resolve(file)];
@@ -33,18 +40,29 @@ export async function reviewFile(file: string, options: InspectOptions, context:
   } finally {
     context.enter?.(own);
   }
-  return found.some(({ level }) => level === 'problem') ? found : [...found, ...(await plainStartNotes(argv, own))];
+  if (found.some(({ level }) => level === 'problem')) return found;
+  const isTakeover = options.isTakeover === true || java.isRunning;
+  const usesFiles = options.runStartFiles === true || isImageConfig(argv[0], env) || hasReplacedScript(argv[0]);
+  return [...found, ...(await reviewPlainStart(argv, own, isTakeover || usesFiles ? 'note' : 'problem'))];
 }
 
-/** `corral server` runs no start file. These are only notes, because the operator may use zkServer. */
-async function plainStartNotes(argv: string[], own: ProcessState): Promise<Findings> {
+function hasReplacedScript(configFile: string): boolean {
+  const script = resolve(configFile, '../../bin/zkServer.sh');
+  return existsSync(script) && !textOf(script).includes('QuorumPeerMain');
+}
+
+/** `corral server` runs no start file. That is a problem unless the server is known to start in another way. */
+async function reviewPlainStart(argv: string[], own: ProcessState, level: 'note' | 'problem'): Promise<Findings> {
   try {
     loadConfig({ argv, env: await plainServerEnv(argv[0], own), cwd: own.cwd });
     return [];
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof UsageError)) throw error;
-    const prefix = 'corral server would not start, unlike zkServer';
-    return error.message.split('\n').map((why) => ({ level: 'note', text: `${prefix}: ${why}` }));
+    const found = error.message.split('\n').map((why) => ({ level, text: `corral server would not start: ${why}` }));
+    const others = 'zkServer and the unit of init --from apply java.env and zookeeper-env.sh';
+    const advice =
+      level === 'note' ? '' : ". If you use one of them, check as the server's user with --run-start-files";
+    return [...found, { level: 'note', text: others + advice }];
   }
 }
 

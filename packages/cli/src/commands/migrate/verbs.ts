@@ -92,7 +92,7 @@ export async function check(member: string | undefined, options: Options, contex
 
 /** Checks this machine's zoo.cfg. Runs once, even with --wait, because waiting cannot fix a file. */
 async function checkFile(file: string, options: Options, context: Context): Promise<void> {
-  const found = await reviewFile(file, options, context);
+  const found = await reviewFile(file, { ...options, isTakeover: true }, context);
   const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
   context.stderr.write(lines(texts('note').map((text) => `note: ${text}`)));
   if (texts('problem').length > 0)
