@@ -47,7 +47,7 @@ export async function inspectInstallation(
     const flags = running.flags.map((text) => ({ text, where: source }));
     const added = ['SERVER_JVMFLAGS', 'JVMFLAGS'].flatMap((name) => splitFlags(own.env[name], name));
     const found = await withOptions({ ...state, env: { ...own.env, ...running.env } }, [...flags, ...added], home);
-    return { ...found, source, isRunning: true };
+    return { ...found, unread: [...found.unread, ...lostAuditFile(running, found)], source, isRunning: true };
   }
   const confDir = confDirOf(configFile);
   const prefix = usualConfDir.exec(confDir)?.[1];
@@ -88,14 +88,24 @@ export function lostByRestart(configFile: string, next: Installation): JavaOptio
   const where = `an option of the running ZooKeeper (process ${running.pid})`;
   const flags = running.flags.map((text) => ({ text, where }));
   const kept = propertiesOf(next.applied);
-  // With Apache's own logback.xml, this file is in the working directory.
-  const audit = openFilesOf(running).find((file) => file.endsWith('/zookeeper_audit.log'));
-  if (audit !== undefined && dirname(audit) !== physical(next.logDir ?? '') && !kept.has('zookeeper.audit.file'))
-    flags.push({ text: `-Dzookeeper.audit.file=${audit}`, where });
   return [...propertiesOf(withImplied(expandOptions(flags, running, []), running.cwd))]
     .filter(([key, value]) => kept.get(key) !== value)
     .map(([key, value]) => ({ text: `-D${key}=${value}`, where }))
-    .filter(({ text }) => !isStock(text));
+    .filter(({ text }) => !isStock(text))
+    .concat(lostAuditFile(running, next));
+}
+
+/** With Apache's own logback.xml, this file is in the working directory, where `next` does not look. */
+function lostAuditFile(running: JavaProcess, next: Installation): JavaOption[] {
+  const audit = openFilesOf(running).find((file) => file.endsWith('/zookeeper_audit.log'));
+  if (audit === undefined || propertiesOf(next.applied).has('zookeeper.audit.file')) return [];
+  if (dirname(audit) === physical(next.logDir ?? '')) return [];
+  return [
+    {
+      text: `-Dzookeeper.audit.file=${audit}`,
+      where: `the log configuration of the running ZooKeeper (process ${running.pid})`,
+    },
+  ];
 }
 
 /** The fields of a user in /etc/passwd, or of a group in /etc/group. */

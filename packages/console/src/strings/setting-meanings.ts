@@ -175,7 +175,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'audit.format': '审计日志的格式。Apache 没有此项。',
   'audit.file': '审计日志文件。Apache 没有此项。',
   'audit.fileBytesMax': '审计日志达到此大小时滚动为 <file>.1。',
-  'audit.filesKept': '保留的历史审计日志文件数；zookeeper_audit.log 默认保留 1000 个。',
+  'audit.filesKept': '保留的历史审计日志文件数；zookeeper_audit.log 默认保留 21 个，已有更多时按已有数量。',
   '4lw.commands.whitelist':
     '四字命令白名单，* 表示全部。与 Apache 不同：未设置时，只读且不含客户端信息的命令对所有人开放，其余仅限本机。',
   'admin.enableServer': '通过 HTTP 提供 AdminServer、指标和探针。',

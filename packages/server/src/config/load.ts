@@ -114,7 +114,7 @@ export function loadConfig(
   const jaasProperties = takeJaasProperties(draft, collected.entries, readFile);
   checkLostProtections(draft, collected);
   checkUnreadSettings(draft, collected);
-  continueAuditFile(draft, collected.logDir, listDir);
+  continueAuditFile(draft, collected.logDir, files);
   if (draft.problems.length > 0) {
     const problems = [...draft.problems, ...typoHints(draft)];
     if (input.onProblems === undefined) throw new ConfigError(problems);

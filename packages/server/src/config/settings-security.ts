@@ -342,8 +342,6 @@ export const saslSettings = {
   ...kerberosSettings,
 };
 
-export const auditFilesKeptMax = 1000;
-
 export const auditSettings = {
   auditEnabled: property('audit.enable', boolean, false, 'Record writes, sessions, logins and admin commands.'),
   auditFormat: property('audit.format', word(['apache', 'json']), 'apache', 'Audit log format. Not in Apache.'),
@@ -358,8 +356,8 @@ export const auditSettings = {
   ),
   auditFilesKept: property(
     'audit.filesKept',
-    integer({ min: 1, max: auditFilesKeptMax }),
+    integer({ min: 1, max: 1000 }),
     10,
-    'Rotated audit logs to keep; by default 1000 of `zookeeper_audit.log`.',
+    'Rotated audit logs to keep; by default 21 of `zookeeper_audit.log`, or more if they exist.',
   ),
 };

@@ -60,7 +60,7 @@ test.each([
 });
 
 test.each([
-  ['audit.file=/logs/zookeeper_audit.log', 1000],
+  ['audit.file=/logs/zookeeper_audit.log', 21],
   ['audit.file=/logs/zookeeper_audit.log\naudit.filesKept=10', 10],
   ['audit.file=/logs/audit.log', 10],
 ])('%j keeps %i rotated files', (lines, count) =>

@@ -1,6 +1,6 @@
 // A server that replaces ZooKeeper keeps its settings and its audit file.
 
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { propertyValue, shellQuote } from '../text.ts';
 import type { Draft } from './draft.ts';
@@ -8,7 +8,6 @@ import { javaSpelling, reasonForDefault } from './java-values.ts';
 import { bareKey, meaningOf } from './names.ts';
 import { isLost, lessSafe, matters, reasonToIgnore } from './protections.ts';
 import type { RawEntry } from './raw-entry.ts';
-import { auditFilesKeptMax } from './settings-security.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { Collected, LoadInput } from './sources.ts';
@@ -65,12 +64,14 @@ function lineToAdd(name: SettingName, key: string, entry: RawEntry): string {
 }
 
 const auditName = 'zookeeper_audit.log';
+/** Logback keeps at most this many numbered files. */
+const logbackFilesMax = 21;
 
 /** Without that file or a rotated one, ZooKeeper's audit records went elsewhere: by default, to standard output. */
 export function continueAuditFile(
   { values, sources, notices }: Draft,
   logDir: string | undefined,
-  listDir: LoadInput['listDir'],
+  { cwd, listDir }: LoadInput,
 ): void {
   if (!values.auditEnabled) return;
   if (values.auditFile === undefined && logDir && listDir(logDir).some((name) => name.startsWith(auditName))) {
@@ -78,9 +79,12 @@ export function continueAuditFile(
     sources.auditFile = "ZooKeeper's log directory";
   }
   if (basename(values.auditFile ?? '') !== auditName || sources.auditFilesKept !== 'default') return;
-  // ZooKeeper's retention is unknown, and the default would overwrite its tenth file.
-  values.auditFilesKept = auditFilesKeptMax;
+  // ZooKeeper's retention is unknown. Fewer files would drop its records early, and many more would fill the disk.
+  const numbers = listDir(dirname(resolve(cwd, values.auditFile!))).map((name) =>
+    Number(/^zookeeper_audit\.log\.(\d{1,3})$/.exec(name)?.[1] ?? 0),
+  );
+  values.auditFilesKept = Math.max(logbackFilesMax, ...new Set(numbers));
   notices.push(
-    `up to ${auditFilesKeptMax} rotated files of ${auditName} are kept, whatever logback.xml or log4j.properties says; set audit.filesKept`,
+    `up to ${values.auditFilesKept} rotated files of ${auditName} are kept, whatever logback.xml or log4j.properties says; set audit.filesKept`,
   );
 }

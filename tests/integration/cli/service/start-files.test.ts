@@ -184,6 +184,8 @@ test('a restart keeps the audit file that ZooKeeper has open', async () => {
   put('conf/java.env', plain);
   const file = join(cwd, 'zookeeper_audit.log');
   await expect(zkServer('restart')).rejects.toThrow(`audit.file=${file}`);
+  const found = await reviewFile(join(cwd, 'conf/zoo.cfg'), {}, { env: { JVMFLAGS: flag } } as unknown as Context);
+  expect(found.find(({ level }) => level === 'problem')?.text).toContain(`audit.file=${file}`);
   expect((await zkServer('restart', { ZOO_LOG_DIR: '.' })).auditFile).toBe(file);
   expect((await zkServer('restart', { JVMFLAGS: '-Dzookeeper.audit.file=own' })).auditFile).toBe('own');
 });
@@ -245,7 +247,9 @@ test.each([
   expect(await doctor()).toMatch(/^note .*audit\.file/m);
   put(`${dir}/zookeeper_audit.log`, '');
   const file = join(cwd, dir, 'zookeeper_audit.log');
-  expect(await zkServer()).toMatchObject({ auditFile: file, auditFilesKept: 1000 });
+  expect(await zkServer()).toMatchObject({ auditFile: file, auditFilesKept: 21 });
+  for (const suffix of ['30', '20240131']) put(`${dir}/zookeeper_audit.log.${suffix}`, '');
+  expect((await zkServer()).auditFilesKept).toBe(30);
   expect(await doctor()).toContain(`audit.file=${file}`);
   expect((await zkServer('start -Daudit.file=own')).auditFile).toBe('own');
 });
