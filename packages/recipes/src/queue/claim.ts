@@ -88,9 +88,8 @@ export class Claim {
     return this.#finish(() => this.#commit((tx) => tx.set(this.path, data, { version })));
   }
 
-  /** Returns the item after a failed attempt, or makes it a dead letter. A canceled attempt does not count. */
+  /** Returns the item after a failed attempt, or makes it a dead letter. */
   requeue(delay: number, error: string | null): Promise<void> {
-    if (this.interrupt.isAborted) return this.release();
     return this.#finish(async () => {
       const { item, context } = this;
       const isDelayed = delay > 0 && item.envelope.attempts < context.maxAttempts;

@@ -81,11 +81,13 @@ export class Message<T> {
   /** Returns the item to the queue. After too many deliveries, it becomes a dead letter. */
   async nack(options: NackOptions = {}): Promise<void> {
     const { delay = 0 } = checked('nack', options, nackChecks);
-    await this.#claim.requeue(delay, null);
+    await (delay === 0 && this.#claim.mayBeUnfinished ? this.#claim.release() : this.#claim.requeue(delay, null));
   }
 
   /** Like `nack`, but delays the item by the queue's backoff, and stores the error for its dead letter. */
   async fail(error: unknown): Promise<void> {
+    // The error may come from the cancellation, which uses up no attempt.
+    if (this.#claim.mayBeUnfinished) return await this.#claim.release();
     const { context } = this.#claim;
     const text = describeError(error).slice(0, errorLengthMax);
     await this.#claim.requeue(delayAfter(context.zk, this.attempts, context), text);

@@ -149,6 +149,16 @@ describe('the body of a loop that signal cancels', () => {
 });
 
 describe('a failed job', () => {
+  it('keeps the delay of a nack after signal has aborted', async () => {
+    await jobs.put('a');
+    const postpone = async (message: Message<unknown>): Promise<void> => {
+      stage.controller.abort();
+      await message.nack({ delay: 3_600_000 });
+    };
+    await stage.until(jobs.process(postpone, { signal: stage.signal }));
+    expect((await jobs.peek())[0].due).not.toBeNull();
+  });
+
   it.each([
     [{}, [1000, 2000, 4000, 8000]],
     [{ retryDelay: 100, maxRetryDelay: 200 }, [100, 200, 200, 200]],
