@@ -41,7 +41,13 @@ export async function announcePlan(task: Task, plan: Plan, context: Context, fla
   return checked;
 }
 
-export async function announceDeletes(task: Task, paths: readonly string[], context: Context): Promise<void> {
-  const checked = await checkDeletes(liveTree(task), paths).catch(throwUnchanged);
-  context.stderr.write(line(`plan: ${costText(checked)}`));
+/** `checks` is the number of version checks that the command sends itself. */
+export async function announceDeletes(
+  task: Task,
+  paths: readonly string[],
+  context: Context,
+  checks: number,
+): Promise<void> {
+  const { cost, trials } = await checkDeletes(liveTree(task), paths).catch(throwUnchanged);
+  context.stderr.write(line(`plan: ${costText({ cost, trials: trials + checks })}`));
 }

@@ -35,7 +35,7 @@ export function registerRm(program: Command, context: Context): void {
         below.reverse();
         if (below.length > 0) {
           const { announceDeletes } = await import('../../transfer/check-plan.ts');
-          await announceDeletes({ client, call }, [...below, path], context);
+          await announceDeletes({ client, call }, [...below, path], context, version === 'any' ? 0 : 1);
         }
         const question = `Delete ${below.length + 1} nodes at and below ${path}`;
         if (below.length > 0 && !(await confirmed(context, globals, question))) return 0;
