@@ -93,6 +93,8 @@ test.runIf(isFull)(
     await tab.button('Restore /bank').click();
     await tab.sees('In doubt, as it may be another attempt: 1', 'dialog');
     expect(await tab.button('Restore').isDisabled()).toBe(true);
+    await tab.button('Leave out all').click();
+    await tab.button('Restore').click({ trial: true });
     await tab.button('Include').click();
     await tab.sees('deleted twice', 'dialog');
     expect(await tab.button('Restore').isDisabled()).toBe(true);

@@ -66,6 +66,7 @@ export const t = strings({
   newer: ['the newer state', '较晚的状态'],
   include: ['Include', '一并恢复'],
   exclude: ['Leave out', '略过'],
+  excludeAll: ['Leave out all', '全部略过'],
   kept: [
     (count: string) => `Recreated with other data or another ACL, and left alone: ${count}`,
     (count: string) => `已被重建且数据或 ACL 不同，保持不变：${count}`,

@@ -1,5 +1,6 @@
 // Deletes before an accident that may or may not belong to it.
 
+import { connect } from '@corral/client';
 import { describe, expect, it } from 'vitest';
 import { printedCommand } from './advice.ts';
 import { scene, stoppedClock } from './scene.ts';
@@ -41,6 +42,22 @@ describe('a restore', () => {
     skip(7200);
     await plain('rm -r -y /app');
     expect(await restore('to revert them too')).toEqual([6, 14]);
+  });
+
+  it('prints a short command to leave out the many runs of a cleanup job', async () => {
+    const { env, zk, plain, corral } = await backlog(0);
+    for (let run = 0; run < 12; run++) {
+      await using job = await connect(env.CORRAL_SERVER);
+      for (const name of 'ab') await zk.create(`/app/q/${name}${run}`);
+      for (const name of 'ab') await job.delete(`/app/q/${name}${run}`);
+    }
+    await plain('rm -r -y /app');
+    const command = printedCommand((await corral('restore /app -y')).err, 'to leave them out')!.join(' ');
+    expect(command).toContain('--exclude all');
+    const { code, out } = await plain(`${command} -y`);
+    expect([code, (await zk.children('/app/q')).children]).toEqual([0, []]);
+    await plain(`${command} -y --include ${/--include (\w+)/.exec(out)![1]}`);
+    expect((await zk.children('/app/q')).children).toHaveLength(2);
   });
 
   it('asks about an attempt that an ACL stopped', async () => {

@@ -46,7 +46,9 @@ export function deciding(
     included[0].reason !== 'excluded'
   )
     return { ...flags, deletion: included[0].last.zxid };
-  const exclude = [...(flags.exclude ?? []), ...excluded.map(rangeText)].filter((range) => !added.includes(range));
+  // A cleanup job can leave more ranges in doubt than a command line holds.
+  const omitted = excluded.length > groupsMax ? ['all'] : excluded.map(rangeText);
+  const exclude = [...(flags.exclude ?? []), ...omitted].filter((range) => !added.includes(range));
   return { ...flags, include: [...(flags.include ?? []), ...added], exclude };
 }
 

@@ -94,7 +94,18 @@ export function RecoveryNotes({ recovery, choices, onChange }: Props) {
   const { leftOut, leftOutTotal, kept, keptTotal, doubles } = recovery;
   return (
     <>
-      {leftOut.some(({ doubt }) => doubt !== undefined) && <Notice tone="warn">{t.decide}</Notice>}
+      {leftOut.some(({ doubt }) => doubt !== undefined) && (
+        <Notice tone="warn">
+          {t.decide}{' '}
+          <button
+            type="button"
+            class="small"
+            onClick={() => onChange({ ...choices, ranges: { ...choices.ranges, all: false } })}
+          >
+            {t.excludeAll}
+          </button>
+        </Notice>
+      )}
       <Ranges recovery={recovery} choices={choices} onChange={onChange} />
       {leftOut.length > 1 && <small class="muted">{t.leftOutTotal(formatCount(leftOutTotal))}</small>}
       {doubles.length > 0 && (

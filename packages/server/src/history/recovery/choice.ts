@@ -105,8 +105,11 @@ export function choose(runs: readonly Run[], { deletion, include, exclude }: Ove
   const main = deletion === undefined ? defaultRun(runs) : runs.find(({ isPinned }) => isPinned);
   if (main === undefined && deletion !== undefined)
     throw new HistoryError('notFound', `${formatZxid(deletion)} is not the delete of a node at or below this path`);
+  if (main !== undefined) ranges.push(...rangesOf([rangeText(main)]));
+  // An excluded `all` stands for the deletes that nothing else names.
+  const rank = ({ text, isReverted }: Range): number => Number(text === 'all' && !isReverted);
+  ranges.sort((a, b) => rank(a) - rank(b));
   if (main === undefined) return { main, ranges, doubts: new Map() };
-  ranges.push(...rangesOf([rangeText(main)]));
   const doubts = doubtsAbout(main, runs).filter(([run]) => !ranges.some((range) => overlaps(range, run)));
   return { main, ranges, doubts: new Map(doubts) };
 }
