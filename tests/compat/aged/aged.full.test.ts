@@ -92,6 +92,8 @@ test('the commands follow the size of a subtree, not its age', async () => {
   expect(await run('sync /cli /cli-2')).toContain('is left out');
   expect(await run('sync /cli/lock /cli-4 --dry-run --large-counters advance')).toContain('6000002 operations');
   expect(await run('mv -r /cli /cli-5', 1)).toContain('the limit is 100000 numbers');
+  await run('acl set -R /cli-1 open');
+  await run('rm -r /cli-1 --version 0');
   await run('rm -r /cli');
   expect(await run('restore /cli', 1)).toContain('--large-counters skip');
   await run('restore /cli --large-counters skip');

@@ -21,6 +21,9 @@ export const costText = ({ cost, trials }: Pick<Checked, 'cost' | 'trials'>): st
   `${counted(cost.transactions, 'transaction')} with ${counted(cost.operations, 'operation')}` +
   (trials === 0 ? '' : `, after at most ${counted(trials, 'trial operation')}`);
 
+export const announce = (checked: Pick<Checked, 'cost' | 'trials'>, context: Context): void =>
+  void context.stderr.write(line(`plan: ${costText(checked)}`));
+
 /** The warnings that a command has printed. `sync --watch` would repeat them in every pass. */
 const printed = new WeakMap<Context, Set<string>>();
 
@@ -37,7 +40,7 @@ export function showWarnings({ warnings }: Checked, context: Context, shown = (p
 export async function announcePlan(task: Task, plan: Plan, context: Context, flags: PlanFlags): Promise<Checked> {
   const checked = await checkPlan(task, plan, flags);
   showWarnings(checked, context);
-  if (checked.cost.operations + checked.trials > 0) context.stderr.write(line(`plan: ${costText(checked)}`));
+  if (checked.cost.operations + checked.trials > 0) announce(checked, context);
   return checked;
 }
 
@@ -49,5 +52,5 @@ export async function announceDeletes(
   checks: number,
 ): Promise<void> {
   const { cost, trials } = await checkDeletes(liveTree(task), paths).catch(throwUnchanged);
-  context.stderr.write(line(`plan: ${costText({ cost, trials: trials + checks })}`));
+  announce({ cost, trials: trials + checks }, context);
 }

@@ -133,7 +133,7 @@ async function checkedPaths(task: Task, top: string, acl: AclName | Acl[], conte
   const paths: string[] = [];
   for await (const { path } of walk(task.client, top, task.call)) paths.push(path);
   const codes = await inWindows(paths, (path) => errorOfSetAcl(task, path, acl));
-  return paths.filter((path, index) => {
+  const allowed = paths.filter((path, index) => {
     const code = codes[index];
     if (code === undefined) return true;
     // /zookeeper/config is read-only, and must not block a change of the whole tree.
@@ -143,6 +143,9 @@ async function checkedPaths(task: Task, top: string, acl: AclName | Acl[], conte
     warn(context, `skipped ${path}: ${code}`);
     return false;
   });
+  const { announce } = await import('../../transfer/check-plan.ts');
+  announce({ cost: { transactions: allowed.length, operations: allowed.length }, trials: paths.length }, context);
+  return allowed;
 }
 
 interface HashFlags {
