@@ -216,7 +216,7 @@ it('rm -r /zookeeper keeps the quotas', async () => {
 
 it('acl set -R / skips the protected nodes of the server', async () => {
   const { code, err } = await small(['acl', 'set', '-R', '-y', '/', 'open']);
-  expect([code, err]).toEqual([0, 'warning: skipped /zookeeper/config: NoAuth\n']);
+  expect([code, err]).toEqual([0, expect.stringMatching(/^warning: skipped \/zookeeper\/config: NoAuth\nplan: .*\n$/)]);
 });
 
 it('acl refuses a password in place of the hash of the only admin', async () => {
