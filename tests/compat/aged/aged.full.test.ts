@@ -53,11 +53,13 @@ async function run(line: string, exitCode = 0): Promise<string> {
   console.log(line, JSON.stringify(logged));
   expect(code, `${line}: ${output.slice(-2000)}`).toBe(exitCode);
   const announced = /(?<=with )\d+(?= operation)/.exec(output)?.[0] ?? 0;
-  expect(logged.operations, line).toBe(line.includes('--dry-run') ? 0 : Number(announced));
+  // A version check is the one trial that commits.
+  const checks = Number(line.includes('--version'));
+  expect(logged.operations - checks, line).toBe(line.includes('--dry-run') ? 0 : Number(announced));
   const trials = Number(/\d+(?= trial operation)/.exec(output)?.[0] ?? 0);
   expect(trials, line).toBeLessThan(trialsMax);
   // A refused command has no plan.
-  expect(logged.failed, line).toBeLessThanOrEqual(exitCode === 0 ? trials : refusalMax);
+  expect(logged.failed + checks, line).toBeLessThanOrEqual(exitCode === 0 ? trials : refusalMax);
   expect(logged.largest, line).toBeLessThan(3100);
   return output;
 }
