@@ -15,7 +15,7 @@ const env = {
   WINEDEBUG: '-all',
   WINEDLLOVERRIDES: 'mscoree,mshtml,winemenubuilder.exe=',
   WINEPATH: 'C:\\Program Files\\nodejs',
-  NODE_OPTIONS: '--require=C:/no-keepalive.cjs',
+  NODE_OPTIONS: '--require=C:/preload.cjs',
   LC_ALL: 'C.UTF-8',
 };
 
@@ -38,16 +38,25 @@ async function addProcessPrng(): Promise<void> {
 /** Under Wine 8, a connection fails if keepalive is set before it opens, as `fetch` does. */
 const noKeepAlive = "require('node:net').Socket.prototype.setKeepAlive = function () { return this; };";
 
+/** Wine shows a workspace's link as a directory, so a unit test would load its package twice. Windows resolves it. */
+const followLinks = `
+if (process.env.VITEST) require('node:module').registerHooks({
+  resolve(name, context, next) {
+    const found = next(name, context);
+    return { ...found, url: found.url.replace('/node_modules/@corral/', '/packages/') };
+  },
+});`;
+
 export async function installWine(): Promise<void> {
   await aptInstall(['wine', 'wine64', 'binutils']);
   await once(`wine-${node}`, prefix, [], async () => {
     await run('sh', ['-c', 'wineboot -i && wine winecfg -v win10'], { env });
     await addProcessPrng();
-    writeFileSync(join(prefix, 'drive_c/no-keepalive.cjs'), noKeepAlive);
     await unpack(node, home, '--strip-components=2', 'package/bin/node.exe');
     await unpack(npm, join(home, 'node_modules/npm'), '--strip-components=1');
     cpSync(join(home, 'node_modules/npm/bin/npm.cmd'), join(home, 'npm.cmd'));
   });
+  writeFileSync(join(prefix, 'drive_c/preload.cjs'), noKeepAlive + followLinks);
 }
 
 /** Ends the processes of this Wine prefix. */
