@@ -52,7 +52,7 @@ async function fill(zk: Client, { path, mode, bytes }: Leak, batch: number, byte
     }
   };
   for (const error of await Promise.all(Array.from({ length: 8 }, () => write().catch((thrown: unknown) => thrown))))
-    expect(ZkError.is(error) ? error.code : error).toBe('QuotaExceeded');
+    expect(ZkError.is(error) ? error.code : error).toBe('BadArguments');
 }
 
 /** Restarts a follower after it has missed more than the commit log holds. */
@@ -96,7 +96,7 @@ async function survive(ensemble: Ensemble, leak: Leak): Promise<void> {
     await ensemble.stop('SIGKILL');
     await ensemble.start();
     await until(() => leaking.state === 'connected');
-    await expect(leaking.create('/more', new Uint8Array(200_000))).rejects.toMatchObject({ code: 'QuotaExceeded' });
+    await expect(leaking.create('/more', new Uint8Array(200_000))).rejects.toMatchObject({ code: 'BadArguments' });
   });
   await stage('writes resume', async () => {
     await leaking.close();

@@ -14,9 +14,9 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   },
   BadArguments: {
     meaning:
-      'The server refuses the request itself: a path that is not allowed, a TTL out of bounds, a bad membership, or malformed access rules.',
+      'The tree or the watches are at their limit, or the request is invalid: a path that is not allowed, a TTL out of bounds, a bad membership, or malformed access rules.',
     advice:
-      '/ and the system nodes in /zookeeper cannot be deleted; see corral cluster reconfig --help for memberships, and corral access --help for rules',
+      "if corral doctor reports a full tree, delete nodes or raise treeBytesMax; the server's log names a limit of watches; otherwise check the arguments with --help",
   },
   BadVersion: {
     meaning: 'Another client changed the node after you read it: every write increments its version.',
@@ -71,9 +71,9 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'raise the limit with --timeout 30s; corral doctor looks for the reason',
   },
   QuotaExceeded: {
-    meaning: 'The write would exceed a hard quota of this subtree, or the limit of the whole tree.',
+    meaning: 'The write would exceed a hard quota of this subtree.',
     advice:
-      'if corral doctor reports a full tree, delete nodes or raise treeBytesMax; otherwise see corral quota get <path>',
+      'corral quota get <path> shows the quota; Corral 0.2.0 also sends this for a full tree, which corral doctor reports',
   },
   ReconfigDisabled: {
     meaning: 'This server does not allow its membership to be changed.',
@@ -122,6 +122,8 @@ export function adviceOn(error: unknown): string | undefined {
   if (error.name === 'ConnectError' && error.message.includes('Kerberos')) return undefined;
   // The same holds for a sequence counter that cannot be raised.
   if (error.message.includes('--large-counters')) return undefined;
+  // No limit refuses a delete.
+  if (error.code === 'BadArguments' && error.op === 'delete') return undefined;
   // A timeout while connecting needs the advice for an unreachable server, not a longer timeout.
   const code = error.name === 'ConnectError' && error.code === 'OperationTimeout' ? 'ConnectFailed' : error.code;
   return explanations[code]?.advice;

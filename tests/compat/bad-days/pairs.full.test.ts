@@ -9,7 +9,7 @@ import { allConnections, badDay, connectionOf } from './row.ts';
 import { mb, newestLog, withNeighbor } from './volume.ts';
 
 const noPurge = { 'autopurge.purgeInterval': 0 };
-const throttledOp = -127;
+const badArguments = -8;
 
 badDay('a follower crashes, and its watches exceed the limit of the next member', {
   layout: 'ensemble',
@@ -22,7 +22,7 @@ badDay('a follower crashes, and its watches exceed the limit of the next member'
     await follower.stop('SIGKILL');
     await day.write('follower');
     const probe = await Wire.open(survivor.port);
-    expect((await probe.request(op.exists, body.pathWatch('/', true))).err).toBe(day.isCorral ? throttledOp : 0);
+    expect((await probe.request(op.exists, body.pathWatch('/', true))).err).toBe(day.isCorral ? badArguments : 0);
     await probe.close();
     await follower.start();
   },

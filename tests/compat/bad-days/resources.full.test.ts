@@ -51,7 +51,7 @@ badDay('the history outgrows a tenth of the volume', {
 badDay('an application leaks nodes', {
   layout: 'standalone',
   settings: { treeBytesMax: 8 * mb },
-  exception: { condition: 'the tree', loses: ["new nodes (QUOTAEXCEEDED) of the server's client"] },
+  exception: { condition: 'the tree', loses: ["new nodes (BADARGUMENTS) of the server's client"] },
   async provoke(day) {
     await day.tell('grow server 120 100000');
     await day.open('operator', [day.servers.server]);
@@ -62,7 +62,7 @@ badDay('an application leaks nodes', {
 badDay('an application leaks watches', {
   layout: 'standalone',
   settings: { watchBytesMax: 100_000 },
-  exception: { condition: 'watches reach', loses: ["new watches (THROTTLEDOP) of the server's client"] },
+  exception: { condition: 'watches reach', loses: ["new watches (BADARGUMENTS) of the server's client"] },
   async provoke(day) {
     await day.tell('watch server 1200');
     await day.open('bystander', [day.servers.server]);

@@ -19,7 +19,7 @@ test('at the limit, the subtree is named, locks work and a queue drains', async 
   await zk.create('/rest', '');
   const size = Number(/tree_size_bytes\t(\d+)/.exec(await server.word('mntr'))![1]);
   await zk.set('/rest', new Uint8Array(300_000 - size));
-  await expect(jobs.put('more')).rejects.toMatchObject({ code: 'QuotaExceeded' });
+  await expect(jobs.put('more')).rejects.toMatchObject({ code: 'BadArguments' });
 
   expect(await get('/api/v1/overview')).toContain('100 % of its limit of 300 kB; /app/jobs/items grew most');
   expect(await get('/metrics')).toContain('tree_growth_per_namespace{key="app"}');

@@ -13,7 +13,7 @@ import { Ledger } from './ledger.ts';
 const volume = { fileSystem: 'ext4', sectorBytes: 512 } as const;
 const intact = { lost: 0, corrupt: 0 };
 const mainPid = '$(systemctl show --value -p MainPID corral)';
-const throttledOp = -127;
+const badArguments = -8;
 
 afterAll(removeScratch);
 
@@ -64,7 +64,7 @@ test('a server stays within MemoryMax, and comes back after the kernel has kille
     const watch = (index: number) => wire.request(op.exists, body.pathWatch(`/${index}`.padEnd(8092, 'x'), true));
     const replies = await Promise.all(Array.from({ length: 2500 }, (_, index) => watch(index)));
     // Each counts 8 KiB, and a connection gets a sixteenth of the memory.
-    expect(replies.findIndex(({ err }) => err === throttledOp)).toBe(2048);
+    expect(replies.findIndex(({ err }) => err === badArguments)).toBe(2048);
   });
 
   await step('clients write more than the limit', async () => {

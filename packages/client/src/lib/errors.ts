@@ -81,10 +81,20 @@ const methods: Readonly<Partial<Record<ZkErrorOp, string>>> = {
 };
 const methodOf = (op: ZkErrorOp): string => methods[op] ?? op;
 
+/** The client validates paths, so these methods get BadArguments only if the server has no room for their watch. */
+const watchingMethods: ReadonlySet<string> = new Set(['exists', 'get', 'children', 'addWatch']);
+const growingMethods: ReadonlySet<string> = new Set(['create', 'set', 'setAcl']);
+
+const isRefusedWatch = (code: ZkErrorCode, op: ZkErrorOp): boolean =>
+  code === 'BadArguments' && watchingMethods.has(methodOf(op));
+
 /** Explains an error, and says what to do where the code alone would mislead. */
 function problem(code: ZkErrorCode, op: ZkErrorOp, path: string | null | undefined): string {
   const method = methodOf(op);
   if (code === 'BadArguments' && method === 'delete') return 'system nodes cannot be deleted';
+  if (code === 'BadArguments' && growingMethods.has(method))
+    return "the server's tree is at its limit (treeBytesMax), or the request is invalid or too large";
+  if (isRefusedWatch(code, op)) return "the server's watches are at their limit (watchBytesMax or watchTotalBytesMax)";
   if (code !== 'NoNode' || method !== 'create' || typeof path !== 'string') return meaningOf(code);
   const parent = parentPath(path);
   if (parent === '/') return 'the chroot or scope of this client does not exist';
@@ -130,7 +140,7 @@ export class ZkError extends Error {
     this.op = details.op;
     this.path = details.path ?? null;
     this.ambiguous = details.ambiguous ?? false;
-    this.retryable = retryableCodes.has(code);
+    this.retryable = retryableCodes.has(code) || isRefusedWatch(code, op);
     this.opIndex = details.opIndex ?? null;
     Object.defineProperty(this, brand, { value: true });
   }

@@ -55,7 +55,7 @@ export const t = strings({
 /** Localized titles by problem code. They precede the server's English detail. */
 export const problems = strings({
   AuthFailed: ['Login refused', '登录被拒绝'],
-  BadArguments: ['Invalid arguments', '参数无效'],
+  BadArguments: ['Invalid arguments, or a limit is reached', '参数无效或已达上限'],
   BadRequest: ['Invalid request', '请求无效'],
   BadVersion: ['Changed by someone else', '已被他人修改'],
   Conflict: ['Conflict', '冲突'],

@@ -63,7 +63,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   clientOutputBytesMax:
     '客户端尚未读取的响应和事件的总字节数上限；超出时断开积压最多的客户端。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   watchBytesMax:
-    '单个连接的监听内存上限，每个监听按 100 字节加路径长度计算；超出时返回 ThrottledOp。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
+    '单个连接的监听内存上限，每个监听按 100 字节加路径长度计算；超出时返回 BadArguments。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   watchTotalBytesMax: '所有连接的监听内存上限。内存受限时默认值会降低，见容量规划。',
   'nio.sessionlessCnxnTimeout': '连接在此时间内未建立会话则关闭。',
   globalOutstandingLimit: '处理中的请求超过此数量时，暂停读取已有未完成请求的连接。',
@@ -94,8 +94,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   connection_throttle_local_session_weight: '新建本地会话的权重。',
   extendedTypesEnabled: '允许创建 TTL 节点。',
   emulate353TTLNodes: '按 3.5.3 版本的格式读取 TTL 节点。',
-  treeBytesMax:
-    '数据树的大小上限，超出后使其增长的写入返回 QuotaExceeded；0 表示不限。以 Leader 的值为准，见容量规划。',
+  treeBytesMax: '数据树的大小上限，超出后使其增长的写入返回 BadArguments；0 表示不限。以 Leader 的值为准，见容量规划。',
   enforceQuota: '拒绝超出硬配额的写入。',
   'keeper.extensions': '启用 ClickHouse Keeper 的客户端协议扩展；扩展写操作要求 leader 也启用。',
   'znode.container.checkIntervalMs': '检查空容器节点和过期 TTL 节点的间隔，最小 20 毫秒。',

@@ -143,6 +143,8 @@ export type EpochFile = 'acceptedEpoch' | 'currentEpoch' | 'historyId' | 'onlyVo
 /** The limits by which a client can be throttled. */
 export type Limit = 'handshakes' | 'failures' | 'budget' | 'wait' | 'largeRequests';
 
+export type WatchLimit = 'watchBytesMax' | 'watchTotalBytesMax';
+
 export type Note =
   | { readonly kind: 'sessionExpired'; readonly session: SessionId }
   | { readonly kind: 'sessionMoved'; readonly session: SessionId; readonly address: string }
@@ -153,6 +155,7 @@ export type Note =
       readonly reason?: string | undefined;
     }
   | { readonly kind: 'throttled'; readonly limit: Limit; readonly address: string }
+  | { readonly kind: 'watchRefused'; readonly address: string; readonly setting: WatchLimit; readonly bytesMax: number }
   | { readonly kind: 'softQuotaExceeded'; readonly path: string }
   | { readonly kind: 'multiReadTooLarge'; readonly address: string; readonly reason: string }
   | EnsembleNote;

@@ -21,7 +21,11 @@ export const errorTable = {
   MarshallingError: { code: -5, meaning: 'the request could not be decoded' },
   Unimplemented: { code: -6, meaning: 'operation unknown or switched off' },
   OperationTimeout: { code: -7, meaning: 'the client gave up waiting' },
-  BadArguments: { code: -8, meaning: 'invalid path, flags, TTL, reconfiguration or access rules' },
+  BadArguments: {
+    code: -8,
+    meaning:
+      'invalid path, flags, TTL, reconfiguration or access rules, or the tree (treeBytesMax) or the watches are at their limit',
+  },
   InvalidState: { code: -9, meaning: 'used by the C client only' },
   UnknownSession: { code: -12, meaning: 'session unknown to this server' },
   NewConfigNoQuorum: { code: -13, meaning: 'no connected quorum of the new configuration' },
@@ -46,7 +50,7 @@ export const errorTable = {
   RequestTimeout: { code: -122, meaning: 'client side' },
   ReconfigDisabled: { code: -123, meaning: 'reconfiguration is switched off' },
   SessionClosedRequireAuth: { code: -124, meaning: 'the server requires another authentication scheme' },
-  QuotaExceeded: { code: -125, meaning: 'a hard quota would be exceeded, or the limit of the tree' },
+  QuotaExceeded: { code: -125, meaning: 'a hard quota would be exceeded' },
   ThrottledOp: {
     code: -127,
     meaning: 'the request exceeded a budget of its client, or waited too long, and was dropped',

@@ -245,7 +245,7 @@ const limits = {
       integer({ min: 0, unit: 'bytes' }),
       fullLimits.watchBytesMax,
       'Memory for the watches of one connection: 100 bytes and the path for each. Further ones are refused with ' +
-        'ThrottledOp. 0 is no limit. Not in Apache.' +
+        'BadArguments. 0 is no limit. Not in Apache.' +
         scalesWithMemory,
     ),
   ),
@@ -297,7 +297,7 @@ const nodes = {
       'treeBytesMax',
       integer({ min: 0, max: Number.MAX_SAFE_INTEGER, unit: 'bytes' }),
       0,
-      "Size of the tree above which writes that grow it fail with QuotaExceeded; 0 means no limit. The leader's " +
+      "Size of the tree above which writes that grow it fail with BadArguments; 0 means no limit. The leader's " +
         'value applies. See the sizing guide. Not in Apache.',
       { fallbackText: 'under half of the memory' },
     ),

@@ -58,7 +58,9 @@ export class TreeWarning {
     this.#loggedRefusals += refused;
     const grown = this.grown();
     const state =
-      refused > 0 ? 'reached its limit, and writes that grow it were refused' : 'is near or above its limit';
+      refused > 0
+        ? 'reached its limit, and writes that grow it were refused with BadArguments'
+        : 'is near or above its limit';
     this.#logger[level](
       {
         treeBytes: tree.sizeBytes,

@@ -54,6 +54,11 @@ export function reporterOf(logger: Logger): (note: Note) => void {
         return throttled.write(performance.now(), `${note.limit} ${note.address}`, 'warn', limitTexts[note.limit], {
           address: note.address,
         });
+      case 'watchRefused': {
+        const { address, setting, bytesMax } = note;
+        const message = `a watch was refused with BadArguments: watches have reached ${setting}, ${bytesMax} bytes`;
+        return throttled.write(performance.now(), `${setting} ${address}`, 'warn', message, { address });
+      }
       case 'multiReadTooLarge': {
         const message = `a multiRead was refused: ${note.reason}; in ClickHouse, lower max_block_size`;
         return throttled.write(performance.now(), note.address, 'warn', message, { address: note.address });

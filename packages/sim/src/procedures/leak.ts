@@ -36,7 +36,7 @@ function probeLimit(operator: Operator, paths: readonly string[], fitting: numbe
     client.submit(op);
     return cluster.runUntil(() => client.isIdle, 60_000) ? client.history.at(-1)?.error : undefined;
   };
-  const present = paths.filter((path) => ask(leak(path)) !== errorCodes.QuotaExceeded);
+  const present = paths.filter((path) => ask(leak(path)) !== errorCodes.BadArguments);
   const [path = '/none'] = present;
   const allowed: ClientOp[] = [
     { kind: 'get', path },

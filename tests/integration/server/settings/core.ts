@@ -88,7 +88,7 @@ const written =
 
 const watchesRefused = asked((client) => {
   const answers = Array.from({ length: 20 }, (_, at) => client.call('exists', { path: `/w${at}`, watch: true }).err);
-  return answers.includes(errorCodes.ThrottledOp);
+  return answers.includes(errorCodes.BadArguments);
 });
 
 const oftenContainers = { 'znode.container.checkIntervalMs': 1000 };
@@ -173,7 +173,7 @@ export const coreProofs: Proofs = {
     }),
   ),
   treeBytesMax: proof(
-    { 1000: errorCodes.QuotaExceeded, 0: 0, 100000: 0 },
+    { 1000: errorCodes.BadArguments, 0: 0, 100000: 0 },
     asked((client) => create(client, '/a')),
   ),
   containerCheckIntervalMs: proof({ 1000: '/new', 60000: '/new /a /b' }, asked(containersLeft)),

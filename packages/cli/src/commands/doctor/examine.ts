@@ -73,7 +73,8 @@ async function tryWrite({ client, call }: Task): Promise<Pick<LiveFacts, 'writeM
     await client.delete(path, call);
     return { writeMs, clockAheadMs };
   } catch (error) {
-    if (hasCode(error, 'QuotaExceeded')) return { clockAheadMs: null }; // the check of the tree's size says why
+    // The check of the tree's size says why. A full tree of 0.2.0 answers QuotaExceeded.
+    if (hasCode(error, 'BadArguments') || hasCode(error, 'QuotaExceeded')) return { clockAheadMs: null };
     if (hasCode(error, 'NoAuth') || hasCode(error, 'NotReadOnly')) return { writeMs: null, clockAheadMs: null };
     throw error;
   }

@@ -122,7 +122,7 @@ describe('watches', () => {
       const [client, other] = [world.connect(), world.connect()];
       for (let i = 0; i < 30; i++) client.exists(`/none${i}`, true);
       expect(world.replica.pipeline.ctx.watches.bytes).toBeLessThan(2200);
-      expect(client.callRaw(...ask('/')).err).toBe(errorCodes.ThrottledOp);
+      expect(client.callRaw(...ask('/')).err).toBe(errorCodes.BadArguments);
       expect(client.exists('/zookeeper').err).toBe(0);
       expect(other.callRaw(...ask('/')).err).toBe(0);
       client.drop();
@@ -151,7 +151,7 @@ describe('watches', () => {
   test('of a closed connection do not count against the limit while they await the sweep', () => {
     const world = new MemoryReplica({ watchTotalBytesMax: 400_000 });
     const [leaving, staying] = [world.connect(), world.connect()];
-    for (let i = 0; leaving.exists(`/${i}`, true).err !== errorCodes.ThrottledOp;) i++;
+    for (let i = 0; leaving.exists(`/${i}`, true).err !== errorCodes.BadArguments;) i++;
     world.replica.pipeline.ctx.watches.removeConnection(leaving.id);
     expect(staying.exists('/new', true).err).toBe(errorCodes.NoNode);
   });
@@ -160,6 +160,6 @@ describe('watches', () => {
     const world = new MemoryReplica({ watchTotalBytesMax: 100_000 });
     const clients = Array.from({ length: 5 }, () => world.connect());
     const codes = clients.map((client, i) => client.exists(`/${String(i).repeat(40_000)}`, true).err);
-    expect(codes).toEqual([-101, -101, -101, errorCodes.ThrottledOp, errorCodes.ThrottledOp]);
+    expect(codes).toEqual([-101, -101, -101, errorCodes.BadArguments, errorCodes.BadArguments]);
   });
 });

@@ -5,6 +5,7 @@ import { ProtocolError, decodeText, encodeText, errorCodes, opcodes, perms, reco
 import type { JuteReader, JuteWriter } from '@corral/protocol';
 import { swept, watchKinds } from '../../watches/watch-table.ts';
 import type { Identity } from '../../acl/schemes.ts';
+import type { WatchLimit } from '../../contract/effects.ts';
 import type { Connection } from '../connection/connection.ts';
 import { descendants } from '../../tree/read-view.ts';
 import type { Context } from '../context/context.ts';
@@ -106,21 +107,25 @@ function watch(request: Request, start: number, end: number, kind: number): void
   request.ctx.watches.add(path, request.connection.id, kind);
 }
 
-/** Checks `factor` times the memory limits for watches, and counts a refusal. */
-export function hasRoomForWatches({ ctx, connection }: Request, factor: number): boolean {
+/** Checks `factor` times the memory limits for watches. Returns the one that is reached, and counts a refusal. */
+export function reachedWatchLimit({ ctx, connection }: Request, factor: number): WatchLimit | undefined {
   const { watches, options, stats } = ctx;
   const totalMax = factor * (options.watchTotalBytesMax || Infinity);
   if (watches.bytes >= totalMax) watches.sweep(swept.atLimit);
   if (watches.bytes < totalMax && watches.bytesOf(connection.id) < factor * (options.watchBytesMax || Infinity))
-    return true;
+    return undefined;
   stats.watchesRefused++;
-  return false;
+  return watches.bytes < totalMax ? 'watchBytesMax' : 'watchTotalBytesMax';
 }
 
 /** Replies with an error and returns false if there is no room for a new watch. */
 export function mayWatch(request: Request): boolean {
-  if (hasRoomForWatches(request, 1)) return true;
-  fail(request, errorCodes.ThrottledOp);
+  const setting = reachedWatchLimit(request, 1);
+  if (setting === undefined) return true;
+  const { ctx, connection } = request;
+  ctx.host.note({ kind: 'watchRefused', address: connection.address, setting, bytesMax: ctx.options[setting]! });
+  // Many clients hang or crash on a code that they do not know, such as ThrottledOp.
+  fail(request, errorCodes.BadArguments);
   return false;
 }
 

@@ -10,7 +10,7 @@ import type { Part } from '../../testing/multi.ts';
 import { bytesOf, open } from '../../testing/test-client.ts';
 import type { TestClient } from '../../testing/test-client.ts';
 
-const { Ok, NodeExists, QuotaExceeded, RuntimeInconsistency } = errorCodes;
+const { Ok, NodeExists, BadArguments, RuntimeInconsistency } = errorCodes;
 const { ephemeral, ephemeralSequential, container } = createModes;
 const reserve = 256 << 10;
 
@@ -99,7 +99,7 @@ describe('the limit', () => {
     for (const [op, request] of writes) client.submit(op, request);
     world.settle();
     world.releaseLog();
-    expect(client.replies().map(({ err }) => err)).toEqual([Ok, QuotaExceeded, Ok, QuotaExceeded, Ok, Ok]);
+    expect(client.replies().map(({ err }) => err)).toEqual([Ok, BadArguments, Ok, BadArguments, Ok, Ok]);
   });
 
   test('passes what does not grow the tree, and leaves other errors as they are', () => {
@@ -112,8 +112,8 @@ describe('the limit', () => {
   test("fails a multi at its first operation that can grow the tree, also with Keeper's operations", () => {
     const { client } = nearLimit();
     for (const first of [remove('/a'), removeAll('/a')])
-      expect(together(client, first, create('/b'), create('/c'))).toEqual([Ok, QuotaExceeded, RuntimeInconsistency]);
-    expect(alone(client, ifMissing('/b'))).toBe(QuotaExceeded);
+      expect(together(client, first, create('/b'), create('/c'))).toEqual([Ok, BadArguments, RuntimeInconsistency]);
+    expect(alone(client, ifMissing('/b'))).toBe(BadArguments);
     expect(alone(client, remove('/a'))).toBe(Ok);
   });
 
@@ -131,7 +131,7 @@ describe('the reserve', () => {
     for (const write of [...small, create('/zookeeper/quota/a')]) expect(alone(client, write)).toBe(Ok);
     expect(together(client, remove('/big'), create('/moved', 401_000))).toEqual([Ok, Ok]);
     for (const write of [create('/b'), create('/e', 9000, ephemeral), set('/a', 9000)])
-      expect(alone(client, write)).toBe(QuotaExceeded);
+      expect(alone(client, write)).toBe(BadArguments);
   });
 
   test('has room for a lock beside twenty leaking sessions, and is bounded for any number', () => {

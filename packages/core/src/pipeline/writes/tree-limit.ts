@@ -62,7 +62,8 @@ export class TreeLimit {
     if (this.#admits(session, txn)) return txn;
     this.#ctx.outstanding.rollBack();
     this.#ctx.stats.growthRefused++;
-    const code = errorCodes.QuotaExceeded;
+    // Many clients hang or crash on a code that they do not know, such as QuotaExceeded.
+    const code = errorCodes.BadArguments;
     return parts === undefined ? { kind: 'error', code } : failedAt(parts, parts.findIndex(canGrow), code).txn;
   }
 
