@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadConfig } from './load.ts';
-import { memoryLimits, memorySettings, treeCapacity } from './memory-limits.ts';
+import { memoryLimits, memorySettings, throttlingWarning, treeCapacity } from './memory-limits.ts';
 
 const mebibyte = 1 << 20;
 
@@ -53,4 +53,15 @@ test('explicit limits stay', () => {
 
 test('the buffers of a small container still hold the largest request', () => {
   expect(limitsWith(256, 304, `-Djute.maxbuffer=${10 * mebibyte}`).slice(0, 2)).toEqual([40, 40]);
+});
+
+test('memory.high lowers the buffers, but only warns about the tree', () => {
+  const plenty = { container: 24_000 * mebibyte, heap: Infinity };
+  const throttled = { ...plenty, high: 512 * mebibyte };
+  const limits = memoryLimits(0, throttled);
+  expect(memorySettings.map((name) => limits[name] / mebibyte)).toEqual([16, 64, 32, 64]);
+  expect(treeCapacity('member', throttled)).toBe(treeCapacity('member', plenty));
+  expect(throttlingWarning(110e6, 'member', throttled)).toMatch(/110 MB.*memory.high of 537 MB has room for 107 MB/);
+  expect(throttlingWarning(100e6, 'member', throttled)).toBeUndefined();
+  expect(throttlingWarning(110e9, 'member', plenty)).toBeUndefined();
 });

@@ -2,12 +2,15 @@
 // applies before the kernel or V8 ends the process.
 
 import { getHeapStatistics } from 'node:v8';
-import { hardMemoryLimit } from '../platform/index.ts';
+import { byteText } from '@corral/protocol';
+import { hardMemoryLimit, memoryHigh } from '../platform/index.ts';
 
 /** In bytes; Infinity where there is no limit. */
 export interface AvailableMemory {
   /** The lowest hard limit on the process, or else physical memory. */
   readonly container: number;
+  /** The cgroup's `memory.high`, above which the kernel throttles the process. */
+  readonly high?: number;
   readonly heap: number;
 }
 
@@ -31,30 +34,33 @@ const mebibyte = 1 << 20;
 const reservedHeapBytes = 80 * mebibyte;
 
 let hardLimit: number | undefined;
+let highLimit: number | undefined;
 
 export const availableMemory = (): AvailableMemory => ({
   container: (hardLimit ??= hardMemoryLimit()),
+  high: (highLimit ??= memoryHigh()),
   heap: getHeapStatistics().heap_size_limit,
 });
 
 /** `frameBytes` is jute.maxbuffer: the buffers must still hold the largest request and reply. */
 export function memoryLimits(
   frameBytes: number,
-  { container, heap }: AvailableMemory = availableMemory(),
+  { container, high = Infinity, heap }: AvailableMemory = availableMemory(),
 ): MemoryLimits {
+  const unthrottled = Math.min(container, high);
   const upTo = (mebibytes: number, bytes: number): number =>
     Math.min(mebibytes, Math.max(1, Math.floor(bytes / mebibyte))) * mebibyte;
   // While its table grows, a watch can take twice the memory that is counted for it.
-  const watchTotalBytesMax = upTo(512, Math.min(container / 8, (heap - reservedHeapBytes) / 3));
-  const queueBytes = upTo(32, Math.max(container / 32, 8 * mebibyte, 4 * frameBytes));
+  const watchTotalBytesMax = upTo(512, Math.min(unthrottled / 8, (heap - reservedHeapBytes) / 3));
+  const queueBytes = upTo(32, Math.max(unthrottled / 32, 8 * mebibyte, 4 * frameBytes));
   return {
-    clientInputBytesMax: upTo(64, Math.max(container / 32, 4 * frameBytes)),
-    clientOutputBytesMax: upTo(256, Math.max(container / 8, 4 * frameBytes)),
+    clientInputBytesMax: upTo(64, Math.max(unthrottled / 32, 4 * frameBytes)),
+    clientOutputBytesMax: upTo(256, Math.max(unthrottled / 8, 4 * frameBytes)),
     watchBytesMax: upTo(64, watchTotalBytesMax / 2),
     watchTotalBytesMax,
     commitLogBytes: queueBytes,
     inFlightBytesMax: queueBytes,
-    replayBytesMax: upTo(256, container / 8),
+    replayBytesMax: upTo(256, unthrottled / 8),
     // A plan for small nodes takes seven times as much, all of it on the heap.
     subtreeBytesMax: upTo(32, Math.min(container / 64, (heap - reservedHeapBytes) / 24)),
   };
@@ -80,6 +86,20 @@ export function treeCapacity(
   const usable = Math.max(container - youngBytes, Math.min(container, smallMemoryBytes));
   const bytes = Math.min(Math.max(usable / 2 - emptyServerBytes[kind], container / 8), container * treeShareMax);
   return Math.min(Math.ceil(bytes / mebibyte) * mebibyte, Number.MAX_SAFE_INTEGER);
+}
+
+/** A warning if the tree is too large for `memory.high`. That refuses no write, because a site may swap on purpose. */
+export function throttlingWarning(
+  treeBytes: number,
+  kind: keyof typeof emptyServerBytes,
+  { container, high = Infinity, heap }: AvailableMemory = availableMemory(),
+): string | undefined {
+  const capacity = treeCapacity(kind, { container: high, heap });
+  if (high >= container || treeBytes <= capacity) return undefined;
+  return (
+    `the tree takes ${byteText(treeBytes)}, but the cgroup's memory.high of ${byteText(high)} has room for ` +
+    `${byteText(capacity)}, so the kernel may throttle the server: delete nodes, or raise memory.high (MemoryHigh in systemd)`
+  );
 }
 
 /** The limits where memory is plentiful. */

@@ -9,13 +9,13 @@ test('warns from 80 %, reports the first refusal at once, and still names the su
   const logger = { warn: vi.fn(), error: vi.fn() };
   const growth = { recent: () => ({ windowMs: 0, partial: false, subtrees }) };
   const warning = new TreeWarning(growth, () => view as EngineView, logger);
-  warning.tick(0);
+  warning.tick(0, 'member');
   view.tree.sizeBytes = 800;
-  for (const now of [1000, 2000]) warning.tick(now);
+  for (const now of [1000, 2000]) warning.tick(now, 'member');
   subtrees.length = 0;
   for (const now of [3000, 4000]) {
     view.stats.growthRefused++;
-    warning.tick(now);
+    warning.tick(now, 'member');
   }
   const line = [expect.objectContaining({ treeBytes: 800, grownSubtree: '/app/jobs' }), expect.any(String)];
   expect([logger.warn.mock.calls, logger.error.mock.calls]).toEqual([[line], [line]]);

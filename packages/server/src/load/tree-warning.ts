@@ -1,8 +1,9 @@
-// Warns while the tree is near its limit, and names the subtree that grew.
+// Warns while the tree is near its limit, and names the subtree that grew. Also warns of memory.high.
 
 import { nodeBytes } from '@corral/core';
 import type { EngineView } from '@corral/core';
 import { treeWarningShare } from '../cluster/tree-size.ts';
+import { throttlingWarning } from '../config/memory-limits.ts';
 import type { Logger } from '../logging/logger.ts';
 import type { Growth, SubtreeGrowth } from './growth.ts';
 
@@ -25,7 +26,7 @@ export class TreeWarning {
   readonly #growth: Pick<Growth, 'recent'>;
   readonly #view: () => View;
   readonly #logger: Pick<Logger, 'warn' | 'error'>;
-  readonly #loggedAt = { warn: -Infinity, error: -Infinity };
+  readonly #loggedAt = { warn: -Infinity, error: -Infinity, throttling: -Infinity };
   #loggedRefusals = 0;
   #grown: GrownSubtree | undefined;
 
@@ -48,7 +49,17 @@ export class TreeWarning {
     return this.#grown;
   }
 
-  tick(now: number): void {
+  tick(now: number, kind: 'standalone' | 'member'): void {
+    this.#checkLimit(now);
+    if (now - this.#loggedAt.throttling < repeatMs) return;
+    const treeBytes = this.#view().tree.sizeBytes;
+    const warning = throttlingWarning(treeBytes, kind);
+    if (warning === undefined) return;
+    this.#loggedAt.throttling = now;
+    this.#logger.warn({ treeBytes }, warning);
+  }
+
+  #checkLimit(now: number): void {
     const { tree, options, stats } = this.#view();
     const refused = stats.growthRefused - this.#loggedRefusals;
     if (!this.#isNear) this.#grown = undefined;

@@ -12,7 +12,7 @@ export {
   syncFlags,
   temporaryPrefix,
 } from './files.ts';
-export { hardMemoryLimit, isOutOfMemory } from './memory.ts';
+export { hardMemoryLimit, isOutOfMemory, memoryHigh } from './memory.ts';
 export { makePrivateDirectory, newFileMode, newFileModeSync, protectSecret } from './permissions.ts';
 export { describeProcess, hasLostParent, isAlive, startTicksOf } from './processes.ts';
 export { acceptStopRequests, acceptsStopRequests, apartFromTerminal, killTree, requestStop } from './signals.ts';

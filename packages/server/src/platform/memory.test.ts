@@ -1,8 +1,13 @@
 import { expect, test } from 'vitest';
-import { hardMemoryLimit } from './memory.ts';
+import { hardMemoryLimit, memoryHigh } from './memory.ts';
 
 const v2 = '0::/slice/service\n';
 const v1 = '5:cpu:/other\n4:memory:/docker/id\n0::/\n';
+
+const reader =
+  (cgroups: string, files: Record<string, string>) =>
+  (file: string): string =>
+    file === '/proc/self/cgroup' ? cgroups : (files[file.replace('/sys/fs/cgroup/', '')] ?? '');
 
 test.each<[string, string, Record<string, string>, number]>([
   ['physical memory', '', {}, 1000],
@@ -27,12 +32,18 @@ test.each<[string, string, Record<string, string>, number]>([
     700,
   ],
 ])('the limit is %s', (_, cgroups, files, expected) => {
-  const read = (file: string): string =>
-    file === '/proc/self/cgroup' ? cgroups : (files[file.replace('/sys/fs/cgroup/', '')] ?? '');
-  expect(hardMemoryLimit(read, 1000, 0)).toBe(expected);
+  expect(hardMemoryLimit(reader(cgroups, files), 1000, 0)).toBe(expected);
 });
 
 test('the limit that Node reports counts, unless it is a soft one', () => {
   const files: Record<string, string> = { '/proc/self/cgroup': '0::/', '/sys/fs/cgroup/memory.high': '300\n' };
   expect([200, 300].map((bytes) => hardMemoryLimit((file) => files[file] ?? '', 1000, bytes))).toEqual([200, 1000]);
+});
+
+test.each<[string, string, Record<string, string>, number]>([
+  ['unset', v2, { 'slice/service/memory.high': 'max\n' }, Infinity],
+  ["a parent's", v2, { 'slice/service/memory.high': '400\n', 'slice/memory.high': '300\n' }, 300],
+  ['not the soft limit of cgroup v1', v1, { 'memory/memory.soft_limit_in_bytes': '9\n' }, Infinity],
+])('memory.high is %s', (_, cgroups, files, expected) => {
+  expect(memoryHigh(reader(cgroups, files))).toBe(expected);
 });

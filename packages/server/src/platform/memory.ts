@@ -21,6 +21,13 @@ function withParents(cgroup: string | undefined): string[] {
   return names.map((_, at) => names.slice(0, at + 1).join('/'));
 }
 
+const v2Directories = (cgroups: string): string[] =>
+  withParents(/^0::(.*)/m.exec(cgroups)?.[1]).map((path) => `/sys/fs/cgroup${path}`);
+
+/** Skips `max`, and limits that are missing. */
+const lowest = (limits: readonly (string | number | undefined)[]): number =>
+  Math.min(...limits.map(Number).filter((bytes) => bytes > 0));
+
 /** V8's code range is a multiple of this size. */
 const codeRangeUnit = 64 << 20;
 
@@ -41,7 +48,7 @@ export function hardMemoryLimit(
   nodeBytes: number = process.constrainedMemory(),
 ): number {
   const cgroups = read('/proc/self/cgroup');
-  const v2 = withParents(/^0::(.*)/m.exec(cgroups)?.[1]).map((path) => `/sys/fs/cgroup${path}`);
+  const v2 = v2Directories(cgroups);
   const v1 = withParents(/^\d+:[^:]*\bmemory\b[^:]*:(.*)/m.exec(cgroups)?.[1]).map(
     (path) => `/sys/fs/cgroup/memory${path}`,
   );
@@ -56,8 +63,12 @@ export function hardMemoryLimit(
     ...v1.map((dir) => /^hierarchical_memory_limit (\d+)/m.exec(read(`${dir}/memory.stat`))?.[1]),
     dataLimit(read),
   ];
-  return Math.min(...limits.map(Number).filter((bytes) => bytes > 0));
+  return lowest(limits);
 }
+
+/** The lowest `memory.high` of the cgroup and its parents, or Infinity. Above it, the kernel throttles the process. */
+export const memoryHigh = (read: Read = readOrEmpty): number =>
+  lowest(v2Directories(read('/proc/self/cgroup')).map((dir) => read(`${dir}/memory.high`)));
 
 /** True if a buffer could not be allocated. When the JavaScript heap is full, V8 ends the process instead. */
 export const isOutOfMemory = (error: unknown): boolean =>

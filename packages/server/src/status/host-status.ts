@@ -154,7 +154,7 @@ export class HostStatus implements ServerStatus {
 
   tickLate(ms: number): void {
     this.metrics.advanced('jvm_pause_time_ms').record(Math.max(0, Math.round(ms)));
-    this.treeWarning.tick(performance.now());
+    this.treeWarning.tick(performance.now(), this.mode() === 'standalone' ? 'standalone' : 'member');
   }
 
   now(): number {
