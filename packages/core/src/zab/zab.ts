@@ -211,7 +211,7 @@ export interface RoleOwner {
   leave(reason: string, designated?: number, level?: 'info' | 'warn'): void;
   /** Ends the role like `leave`, then waits `backoffMs` before rejoining, unless another voter is LOOKING. */
   leaveFor(backoffMs: number, reason: string): void;
-  readonly election: Pick<Election, 'lookedAt' | 'hasJoinedOthers' | 'didNotLead'>;
+  readonly election: Pick<Election, 'lookedAt' | 'isConnected' | 'hasJoinedOthers' | 'didNotLead'>;
 }
 
 /** A leader, follower or observer, until it looks for a leader again. */

@@ -78,6 +78,10 @@ export class Election {
     return this.#lookedAt.get(sid) ?? -Infinity;
   }
 
+  isConnected(sid: number): boolean {
+    return this.#o.isConnected(sid);
+  }
+
   // Role changes and timers.
 
   /** Starts an election. */

@@ -4,8 +4,11 @@
 import type { MemberState } from '../member-state.ts';
 import type { EnsembleOptions, RoleOwner } from '../zab.ts';
 
-const triesMax = 5;
 const againMs = 100;
+/** An Apache follower dials for this long, but begins only after finalizeWait, which this server may have skipped. */
+const apacheDialMs = 400;
+/** For a leader that still runs. Apache opens its port after the election, and if abandoned, waits for initLimit. */
+const slowLeaderMs = 1500;
 /** Minimum connect timeout. It allows for one lost SYN, which is retransmitted after a second. */
 const answerMinMs = 1500;
 
@@ -16,8 +19,8 @@ export class LeaderDial {
   readonly #local: MemberState;
   readonly #node: RoleOwner;
   readonly #leader: number;
+  readonly #since: number;
   #dial = -1;
-  #tries = 0;
   #againAt = Infinity;
   #giveUpAt: number;
 
@@ -25,6 +28,7 @@ export class LeaderDial {
     this.#local = local;
     this.#node = node;
     this.#leader = leader;
+    this.#since = local.now;
     this.#giveUpAt = local.now + connectTimeoutMs(local.options);
   }
 
@@ -49,8 +53,11 @@ export class LeaderDial {
 
   failed(dial: number, reason: string): void {
     if (dial !== this.#dial) return;
-    if (++this.#tries >= triesMax) return this.#giveUp(reason);
-    this.#againAt = this.#local.now + againMs;
+    const { now, options } = this.#local;
+    const isRunning = this.#node.election.isConnected(this.#leader);
+    const waitMs = isRunning ? slowLeaderMs : options.electionFinalizeMs + apacheDialMs;
+    if (now >= this.#since + waitMs || now + againMs >= this.#giveUpAt) return this.#giveUp(reason);
+    this.#againAt = now + againMs;
   }
 
   tick(): void {
