@@ -34,6 +34,7 @@ const views: Record<string, (output: string) => string[]> = {
   text: (output) => matches(output, /.+/g).map((line, at) => `${at + 1}: ${line}`),
   words: (output) => matches(output, /[^\s,]+/g),
   values: (output) => leaves(JSON.parse(output || '{}')).map(([path, value]) => `${path} = ${JSON.stringify(value)}`),
+  records: (output) => views['values'](`[${matches(output, /.+/g).join()}]`),
   fields: (output) =>
     leaves(JSON.parse(output || '{}')).map(
       ([path, value]) => `${path.replace(/\.-?\d[^.]*/g, '[]')}: ${value === null ? 'null' : typeof value}`,

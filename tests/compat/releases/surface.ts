@@ -72,7 +72,8 @@ async function* settings(checkout: string, recorded: string): AsyncGenerator<str
   };
   // With a file, and without one: an empty variable counts as unset.
   const defaults = new Set([...configWith('', ''), ...configWith('ZOO_TICK_TIME', '')]);
-  for (const value of defaults) yield `setting default ${value}`;
+  // The tree's limit follows the memory of the machine.
+  for (const value of defaults) if (!value.startsWith('treeBytesMax=')) yield `setting default ${value}`;
   const trials = new Set(matches(recorded, /^setting (\S+=\S+) loads$/gm));
   for (const [names, , kind = '', , hot] of rows(checkout, 'settings.md')) {
     const spellings = quoted(names);
