@@ -24,6 +24,7 @@ import type { Connection } from '../connection/connection.ts';
 import { costs } from '../connection/work-budget.ts';
 import type { WorkBudget } from '../connection/work-budget.ts';
 import { clientOpcode, endsOperation, isKeeperWrite, keeperMulti } from '../keeper-format/lowering.ts';
+import { writeTable } from './write-table.ts';
 
 /** One operation of a request. */
 type Action = Pick<AuditEvent, 'operation' | 'path' | 'createMode' | 'acl'>;
@@ -41,21 +42,28 @@ interface PendingWrite {
 }
 
 /** Operation names of ZooKeeper's audit log. */
-const operations = new Map<number, string>([
-  [opcodes.create, 'create'],
-  [opcodes.create2, 'create'],
-  [opcodes.createContainer, 'create'],
-  [opcodes.createTTL, 'create'],
-  [opcodes.delete, 'delete'],
-  [opcodes.setData, 'setData'],
-  [opcodes.setACL, 'setAcl'],
-  [opcodes.multi, 'multiOperation'],
-  [opcodes.reconfig, 'reconfig'],
-  [opcodes.createIfNotExists, 'create'],
-  [opcodes.removeRecursive, 'delete'],
-  [opcodes.tryRemove, 'delete'],
-  [keeperMulti, 'multiOperation'],
-]);
+const operations = writeTable<string>({
+  create: 'create',
+  create2: 'create',
+  createContainer: 'create',
+  createTTL: 'create',
+  delete: 'delete',
+  setData: 'setData',
+  setACL: 'setAcl',
+  multi: 'multiOperation',
+  reconfig: 'reconfig',
+  createIfNotExists: 'create',
+  removeRecursive: 'delete',
+  tryRemove: 'delete',
+  // Checks change nothing.
+  check: null,
+  checkNotExists: null,
+  checkStat: null,
+  // `handshakeDone` and `committed` report these.
+  createSession: null,
+  closeSession: null,
+  deleteContainer: null,
+}).set(keeperMulti, 'multiOperation');
 
 interface AuditParts {
   readonly tree: ReadView;

@@ -5,6 +5,7 @@ import { ProtocolError, createModes, errorCodes, opcodes, readMultiGuards, recor
 import type { JuteReader } from '@corral/protocol';
 import type { ErrorTxn, MultiTxn, SingleTxn } from '../../log/txn.ts';
 import type { Context } from '../context/context.ts';
+import { writeTable } from '../context/write-table.ts';
 import { createsEphemeral, prepareSingle } from './prepare.ts';
 import type { Prepared, Requester } from './prepare.ts';
 import { prepareGuarded } from './prepare-guarded.ts';
@@ -21,25 +22,34 @@ interface Parts {
 /** Result for a multi's operation that was not checked because a preceding operation failed. */
 const notTried: ErrorTxn = { kind: 'error', code: errorCodes.RuntimeInconsistency };
 
-/** For each operation allowed in a multi: a function that skips its body and returns its effective opcode. */
-const steps = new Map<number, (body: JuteReader, opcode: number) => number>([
-  [opcodes.create, skipCreate],
-  [opcodes.create2, skipCreate],
-  [opcodes.createContainer, skipCreate],
-  [opcodes.createTTL, skipCreateTtl],
-  [opcodes.delete, skipPathVersion],
-  [opcodes.setData, skipSetData],
-  [opcodes.check, skipPathVersion],
-]);
+interface PartRow {
+  /** Skips the body, and returns the effective opcode. */
+  readonly skip: (body: JuteReader, opcode: number) => number;
+  readonly canGrow: boolean;
+  readonly needsKeeper?: boolean;
+}
 
-const keeperSteps: typeof steps = new Map([
-  ...steps,
-  [opcodes.checkNotExists, skipPathVersion],
-  [opcodes.createIfNotExists, (body, opcode) => (skipNode(body), opcode)],
-  [opcodes.removeRecursive, skipPathVersion],
-  [opcodes.checkStat, skipCheckStat],
-  [opcodes.tryRemove, skipPathVersion],
-]);
+/** The operations that a multi may contain. */
+const partRows = writeTable<PartRow>({
+  create: { skip: skipCreate, canGrow: true },
+  create2: { skip: skipCreate, canGrow: true },
+  createContainer: { skip: skipCreate, canGrow: true },
+  createTTL: { skip: skipCreateTtl, canGrow: true },
+  delete: { skip: skipPathVersion, canGrow: false },
+  setData: { skip: skipSetData, canGrow: true },
+  check: { skip: skipPathVersion, canGrow: false },
+  checkNotExists: { skip: skipPathVersion, canGrow: false, needsKeeper: true },
+  createIfNotExists: { skip: (body, opcode) => (skipNode(body), opcode), canGrow: true, needsKeeper: true },
+  removeRecursive: { skip: skipPathVersion, canGrow: false, needsKeeper: true },
+  checkStat: { skip: skipCheckStat, canGrow: false, needsKeeper: true },
+  tryRemove: { skip: skipPathVersion, canGrow: false, needsKeeper: true },
+  setACL: null,
+  multi: null,
+  reconfig: null,
+  deleteContainer: null,
+  createSession: null,
+  closeSession: null,
+});
 
 export interface PreparedMulti {
   readonly txn: MultiTxn | ErrorTxn;
@@ -104,11 +114,7 @@ export function failedAt(requested: readonly number[], failed: number, code: num
 }
 
 /** True for the operations of a multi that can grow the tree. */
-export const canGrow = (opcode: number): boolean =>
-  isPlainCreate(opcode) ||
-  opcode === opcodes.createContainer ||
-  opcode === opcodes.createTTL ||
-  opcode === opcodes.setData;
+export const canGrow = (opcode: number): boolean => partRows.get(opcode)?.canGrow === true;
 
 /** All operations of a multi are checked against the same access rules, so none of them may change the rules. */
 export function withoutRules(part: Prepared): Prepared {
@@ -140,17 +146,17 @@ export function multiCreatesEphemeral(body: JuteReader, multi: number): boolean 
 
 /** `multi` is the opcode of the whole request, which determines the operations that it may contain. */
 export function findParts(body: JuteReader, multi = opcodes.multi): Parts {
-  const allowed = multi === keeperMulti ? keeperSteps : steps;
   const parts: Parts = { opcodes: [], starts: [] };
   for (;;) {
     const opcode = body.int();
     const isEnd = body.bool();
     body.int();
     if (isEnd) return parts;
-    const step = allowed.get(opcode);
-    if (step === undefined) throw new ProtocolError(`operation ${opcode} cannot be part of a multi`);
+    const row = partRows.get(opcode);
+    if (row === undefined || (row.needsKeeper === true && multi !== keeperMulti))
+      throw new ProtocolError(`operation ${opcode} cannot be part of a multi`);
     parts.starts.push(body.at);
-    parts.opcodes.push(step(body, opcode));
+    parts.opcodes.push(row.skip(body, opcode));
   }
 }
 
