@@ -26,6 +26,7 @@ import { secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { Membership } from './members.ts';
 import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
+import { takeAuditTimeZone } from './audit-file.ts';
 import { memoryLimits, memorySettings, treeCapacity } from './memory-limits.ts';
 import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts';
 import type { Setting } from './setting.ts';
@@ -46,6 +47,8 @@ export type Config = SettingValues & {
   readonly imageLogins?: ImageLogins | undefined;
   /** The system properties that the JAAS file refers to. */
   readonly jaasProperties?: JaasProperties;
+  /** Java's `user.timezone`, for ZooKeeper's audit file. */
+  readonly auditTimeZone?: string;
 };
 
 export interface LoadedConfig {
@@ -115,6 +118,7 @@ export function loadConfig(
   checkLostProtections(draft, collected);
   checkUnreadSettings(draft, collected);
   continueAuditFile(draft, collected.logDir, files);
+  const auditTimeZone = takeAuditTimeZone(draft, collected.entries);
   if (draft.problems.length > 0) {
     const problems = [...draft.problems, ...typoHints(draft)];
     if (input.onProblems === undefined) throw new ConfigError(problems);
@@ -126,6 +130,7 @@ export function loadConfig(
     serverId: ensemble?.sid ?? 0,
     imageLogins,
     ...(jaasProperties && { jaasProperties }),
+    ...(auditTimeZone && { auditTimeZone }),
   };
   return {
     config: deepFreeze(config),

@@ -9,8 +9,10 @@ import { errorName, formatSessionId, formatZxid, permText } from '@corral/protoc
 import type { Acl } from '@corral/protocol';
 import { newFileModeSync } from '../platform/index.ts';
 import { escapeControls } from '../util/escape.ts';
+import { isZooKeepersAuditFile } from '../config/audit-file.ts';
 import type { Config } from '../config/load.ts';
 import type { Logger } from '../logging/logger.ts';
+import { localClock } from './local-time.ts';
 import { unusable } from './watched-files.ts';
 
 /** Limits on client-controlled text (paths, ACLs, digest names), so that one request cannot fill the log. */
@@ -112,7 +114,7 @@ const formats = {
   },
 
   /** Formats an event as Apache does: users without schemes, an ACL only for setAcl, and no path for a failed multi. */
-  apache(event: AuditEvent, time: string): string {
+  apache(event: AuditEvent, time: string, logger = 'audit.Slf4jAuditLogger'): string {
     const { identities, operation, acl } = event;
     const user = identities === undefined ? [(processUser ??= lookUpUser())] : withoutSchemes(event);
     const fields = fieldsOf(event, user, operation === 'setAcl' ? acl : undefined);
@@ -120,9 +122,17 @@ const formats = {
     const pairs = Object.entries(fields)
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}=${escapeControls(String(value))}`);
-    return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} INFO audit.Slf4jAuditLogger: ${pairs.join('\t')}`;
+    return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} INFO ${logger}: ${pairs.join('\t')}`;
   },
 };
+
+/** Collectors of ZooKeeper's own file expect what its logback.xml writes. Other files have times in UTC. */
+function formatOf({ auditFormat, auditFile, auditTimeZone }: Config): (event: AuditEvent, time: Date) => string {
+  if (auditFormat !== 'apache' || !isZooKeepersAuditFile(auditFile))
+    return (event, time) => formats[auditFormat](event, time.toISOString());
+  const local = localClock(auditTimeZone);
+  return (event, time) => formats.apache(event, local(time).toISOString(), 'o.a.z.a.Slf4jAuditLogger');
+}
 
 function writeToStdout(text: string): void {
   const { stdout } = process;
@@ -148,6 +158,7 @@ const recentMax = 1000;
 
 export class AuditLog {
   readonly #config: Config;
+  readonly #format: ReturnType<typeof formatOf>;
   readonly #errors: RepeatedNotes;
   #buffer = '';
   #buffered = 0;
@@ -160,6 +171,7 @@ export class AuditLog {
   /** Throws ConfigError when the file cannot be written. */
   constructor(config: Config, logger: Logger) {
     this.#config = config;
+    this.#format = formatOf(config);
     this.#errors = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
     try {
       this.#write('');
@@ -171,7 +183,7 @@ export class AuditLog {
   readonly record = (event: AuditEvent): void => {
     if (this.#buffered++ === 0) process.nextTick(() => this.flush());
     const now = new Date();
-    this.#buffer += `${formats[this.#config.auditFormat](event, now.toISOString())}\n`;
+    this.#buffer += `${this.#format(event, now)}\n`;
     this.#remember(event, now.getTime());
     if (this.#buffer.length > bufferMax) this.flush();
   };

@@ -1,0 +1,29 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { loadConfig } from '../config/load.ts';
+import type { Logger } from '../logging/logger.ts';
+import { AuditLog } from './audit-log.ts';
+
+test.each([
+  ['zookeeper_audit.log', [], '2026-01-31 20:00:00,000 INFO o.a.z.a.Slf4jAuditLogger: user='],
+  ['zookeeper_audit.log', ['-Duser.timezone=GMT-2'], '2026-01-31 10:00:00,000 INFO'],
+  ['zookeeper_audit.log', ['-Dzookeeper.audit.format=json'], '{"time":"2026-01-31T12:00:00.000Z"'],
+  ['audit.log', ['-Duser.timezone=GMT-2'], '2026-01-31 12:00:00,000 INFO audit.Slf4jAuditLogger: user='],
+])('eight hours east of UTC, a record in %s with %j begins with %s', (name, flags, expected) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'corral-audit-'));
+  const zone = vi.spyOn(Date.prototype, 'getTimezoneOffset').mockReturnValue(-480);
+  vi.setSystemTime('2026-01-31T12:00Z');
+  onTestFinished(() => {
+    vi.useRealTimers();
+    zone.mockRestore();
+    rmSync(cwd, { recursive: true });
+  });
+  const file = join(cwd, name);
+  const argv = ['-Dzookeeper.audit.enable=true', `-Dzookeeper.audit.file=${file}`, ...flags];
+  const log = new AuditLog(loadConfig({ argv, env: {}, cwd }).config, {} as Logger);
+  log.record({ operation: 'serverStart', code: 0 });
+  log.flush();
+  expect(readFileSync(file, 'utf8').slice(0, expected.length)).toBe(expected);
+});
