@@ -64,6 +64,19 @@ describe('a restore', () => {
     expect(await scene.backup('restore', '--data-dir', scene.dataDir)).toMatchObject(failing(2, 'holds data'));
   });
 
+  it('takes the counters from many later segments, unless --no-counters is given', async () => {
+    const scene = await Scene.begin();
+    const zxid = await scene.set('point');
+    await scene.ship();
+    const nameOf = async (...flags: string[]) => basename((await scene.restore('--zxid', zxid, ...flags)).out);
+    const early = await nameOf();
+    for (let count = 0; count < 6; count++) await scene.set('later').then(() => scene.ship());
+    await scene.client.create('/value/', '', { mode: 'persistentSequential' });
+    await scene.ship();
+    expect(await nameOf()).not.toBe(early);
+    expect(await nameOf('--no-counters')).toBe(early);
+  });
+
   it.each(['recreated parent', 'damaged log'])('issues no sequence number again, despite a %s', async (kind) => {
     const scene = await Scene.begin();
     const next = () => scene.client.create('/ids/', '', { mode: 'persistentSequential', parents: 'persistent' });

@@ -18,17 +18,23 @@ export interface Reading {
 }
 
 /** Number of backup files read concurrently, to hide the latency of S3. */
-const readAhead = 4;
+const readAhead = { large: 4, small: 32 };
+/** `--follow` leaves thousands of segments below this size. */
+const smallBytes = 1 << 20;
 
 /** Yields the objects in order. A failed read-ahead throws only when its object is reached. */
 export async function* contentsOf({ store, onObject }: Reading, keys: readonly string[]) {
-  for (let at = 0; at < keys.length; at += readAhead) {
-    const batch = keys.slice(at, at + readAhead);
+  let areSmall = false;
+  for (let at = 0; at < keys.length;) {
+    const batch = keys.slice(at, at + (areSmall ? readAhead.small : readAhead.large));
+    areSmall = true;
     for (const [index, result] of (await Promise.allSettled(batch.map((key) => getChecked(store, key)))).entries()) {
       if (result.status === 'rejected') throw result.reason;
       onObject?.();
+      if (result.value.length > smallBytes) areSmall = false;
       yield { index: at + index, key: batch[index], bytes: result.value };
     }
+    at += batch.length;
   }
 }
 

@@ -23,6 +23,8 @@ import { Damaged, makeDirectory, partialPrefix, writePrivately } from './store.t
 export interface RestoreOptions extends Point {
   readonly dataDir: string;
   readonly epoch?: number | undefined;
+  /** False with --no-counters. */
+  readonly counters?: boolean | undefined;
   readonly ignoreDigests?: boolean | undefined;
 }
 
@@ -47,7 +49,7 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   if (problem !== undefined && options.ignoreDigests !== true)
     throw new Error(`${problem}: restore to an earlier point, or accept this tree with --ignore-digests`);
   const reached = formatZxid(state.tree.lastZxid);
-  const raised = await raiseCounters(state, archiveOf(restoring.store, chains, Infinity), restoring.notify);
+  const raised = options.counters === false ? 0 : await keepCounters(restoring, chains, state);
   // Members restored to different trees by mistake must get different zxids, so that the leader resynchronizes them.
   const content = `${chain.history} ${reached}${raised === 0 ? '' : ` ${raised}`}`;
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(content, 6), 16));
@@ -59,6 +61,19 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   await writePrivately(file, chunksOf(state, zxid));
   const moment = { history: chain.history, zxid: reached, time: new Date(time).toISOString() };
   return { file, ...moment, nodes: state.tree.count, sessionsEnded, newZxid: formatZxid(zxid) };
+}
+
+/** Reading this many segments takes long enough to say why. */
+const manySegments = 100;
+
+/** The later snapshots would not do: they lack the counter of a node that was deleted meanwhile. */
+function keepCounters({ store, notify }: Restoring, chains: readonly Chain[], state: RestoredState): Promise<number> {
+  const later = chains.flatMap(({ segments }) => segments).filter(({ to }) => to.zxid > state.tree.lastZxid);
+  if (later.length >= manySegments)
+    notify(
+      `reading ${later.length} later segments, so that no sequence number is issued again; --no-counters skips that`,
+    );
+  return raiseCounters(state, archiveOf(store, chains, Infinity), notify);
 }
 
 async function refuseUsed(directory: string): Promise<void> {
