@@ -6,6 +6,7 @@ import { checkedPath, deprecated } from './command.ts';
 import type { Call, ShellCommand } from './command.ts';
 import { ShellError, errorLine } from '../text/shell-error.ts';
 import { aclLines, hexDump, statLines } from '../text/formats.ts';
+import { ifThere } from '../session/if-there.ts';
 import type { ShellClient } from '../session/link.ts';
 
 /** Parses the path and watch flag from `[-w] path`, or from the deprecated form `path watch`. */
@@ -94,18 +95,15 @@ async function listBelow(call: Call, client: ShellClient, top: string, options: 
   }
 }
 
-async function childrenOf(
+/** A node below the top of a walk may have been deleted meanwhile. */
+export async function childrenOf(
   client: ShellClient,
   path: string,
   isTop: boolean,
   options: CallOptions,
 ): Promise<readonly string[]> {
-  try {
-    return (await client.children(path, options)).children;
-  } catch (error) {
-    if (!isTop && error instanceof Error && 'code' in error && error.code === 'NoNode') return [];
-    throw error;
-  }
+  const listed = client.children(path, options);
+  return (await (isTop ? listed : ifThere(listed)))?.children ?? [];
 }
 
 export const getAcl: ShellCommand = {

@@ -6,8 +6,10 @@ import { encodeText } from '@corral/protocol';
 import { fromBase64 } from '../text/bytes.ts';
 import { checkedPath, deprecated, versionOf } from './command.ts';
 import type { Call, ShellCommand } from './command.ts';
+import { childrenOf } from './read.ts';
 import { ShellError, errorLine } from '../text/shell-error.ts';
 import { parseAcl, statLines } from '../text/formats.ts';
+import { ifThere } from '../session/if-there.ts';
 import type { ShellClient } from '../session/link.ts';
 
 const invalidAcl = (): ShellError => new ShellError(errorLine('InvalidAcl', 'null'));
@@ -117,13 +119,16 @@ async function deleteBelow(client: ShellClient, top: string, batch: number, opti
   let complete = true;
   for (let at = 0; at < paths.length;) {
     const multi = client.multi();
+    const start = at;
     const end = Math.min(paths.length, at + batch);
     for (let bytes = 0; at < end && bytes < batchBytes; at++) {
       multi.delete(paths[at]);
       bytes += deleteBytes + encodeText(paths[at]).length;
     }
     try {
-      await multi.commit(options);
+      // A node that another client has deleted fails the whole multi.
+      if ((await ifThere(multi.commit(options))) === null)
+        for (const path of paths.slice(start, at)) await ifThere(client.delete(path, options));
     } catch (error) {
       if (!ZkError.is(error) || error.code === 'ConnectionLoss') throw error;
       complete = false;
@@ -137,7 +142,7 @@ async function pathsBelow(client: ShellClient, top: string, options: CallOptions
   const paths = [top];
   // `paths` is also the work queue: the loop visits the children that it appends.
   for (const path of paths) {
-    const { children } = await client.children(path, options);
+    const children = await childrenOf(client, path, path === top, options);
     for (const name of children.toSorted()) paths.push(`${path === '/' ? '' : path}/${name}`);
   }
   return paths;
@@ -158,10 +163,11 @@ export const setAcl: ShellCommand = {
       ? await call.link.call(path, (client, options) => pathsBelow(client, path, options))
       : [path];
     for (const target of paths) {
-      const changed = await call.link.call(target, (client, options) =>
-        client.setAcl(target, acl, { version, ...options }),
-      );
-      if (call.given.has('s')) statLines(changed).forEach((line) => call.out(line));
+      const changed = await call.link.call(target, (client, options) => {
+        const written = client.setAcl(target, acl, { version, ...options });
+        return target === path ? written : ifThere(written);
+      });
+      if (changed !== null && call.given.has('s')) statLines(changed).forEach((line) => call.out(line));
     }
   },
 };

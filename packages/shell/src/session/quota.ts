@@ -3,6 +3,7 @@
 
 import type { CallOptions } from '@corral/client/core';
 import { quotaLimitsName, quotaStatsName, systemPaths } from '@corral/protocol';
+import { ifThere } from './if-there.ts';
 import type { ShellClient } from './link.ts';
 
 export interface Quota {
@@ -29,11 +30,6 @@ export function parseQuota(text: string): Quota {
 /** Formats the data of a quota node. Servers before ZooKeeper 3.7 read only `count` and `bytes`. */
 export const quotaText = ({ count, bytes, byteHardLimit, countHardLimit }: Quota): string =>
   `count=${count},bytes=${bytes}=;byteHardLimit=${byteHardLimit};countHardLimit=${countHardLimit}`;
-
-const ifThere = <T>(answer: Promise<T>): Promise<T | null> =>
-  answer.catch((error: unknown) =>
-    error instanceof Error && 'code' in error && error.code === 'NoNode' ? null : Promise.reject(error),
-  );
 
 /** Reads the quota limits and usage of `path`; null if it has no quota. */
 export async function readQuota(client: ShellClient, path: string, call: CallOptions) {

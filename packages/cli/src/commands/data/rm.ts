@@ -5,7 +5,7 @@ import type { CallOptions, Client } from '@corral/client';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { printJson } from '../../lib/output.ts';
-import { descendants } from '../../nodes/walk.ts';
+import { descendants, ifExists, inWindows } from '../../nodes/walk.ts';
 import { warn } from '../../lib/user-input.ts';
 import { parseVersion } from '../../lib/values.ts';
 import { confirmed, examples } from '../../lib/verb.ts';
@@ -15,9 +15,6 @@ interface RmFlags {
   readonly version: string;
   readonly recursive?: boolean;
 }
-
-/** Maximum number of concurrent delete requests. */
-const windowSize = 64;
 
 export function registerRm(program: Command, context: Context): void {
   const removing = program
@@ -42,8 +39,10 @@ export function registerRm(program: Command, context: Context): void {
         // Check --version first, so that a mismatch fails before any child is deleted.
         if (below.length > 0 && version !== 'any') await client.multi().check(path, version).commit(call);
         try {
-          await deleteAll(client, below, call);
-          await client.delete(path, { version, ...call });
+          // Other clients may delete nodes meanwhile, and the server deletes a container once it is empty.
+          await inWindows(below, (one) => ifExists(client.delete(one, call)));
+          const last = client.delete(path, { version, ...call });
+          await (flags.recursive === true ? ifExists(last) : last);
         } catch (error) {
           if (below.length > 0)
             warn(context, `the delete is unfinished: up to ${below.length} nodes below ${path} are gone`);
@@ -61,19 +60,4 @@ async function listBelow(client: Client, path: string, call: CallOptions): Promi
   const below: string[] = [];
   for await (const found of descendants(client, path, call)) below.push(found);
   return below;
-}
-
-/** `paths` lists children before their parents. Nodes already deleted by another client are ignored. */
-async function deleteAll(client: Client, paths: readonly string[], call: CallOptions): Promise<void> {
-  for (let at = 0; at < paths.length; at += windowSize) {
-    await Promise.all(paths.slice(at, at + windowSize).map((path) => deleteIfThere(client, path, call)));
-  }
-}
-
-async function deleteIfThere(client: Client, path: string, call: CallOptions): Promise<void> {
-  try {
-    await client.delete(path, call);
-  } catch (error) {
-    if (!(error instanceof Error) || !('code' in error) || error.code !== 'NoNode') throw error;
-  }
 }

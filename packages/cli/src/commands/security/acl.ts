@@ -7,7 +7,7 @@ import { isSystemPath } from '../../nodes/subtree.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { countingChanges } from '../../lib/progress.ts';
 import { report } from '../../lib/output.ts';
-import { inWindows, walk } from '../../nodes/walk.ts';
+import { ifExists, inWindows, walk } from '../../nodes/walk.ts';
 import { warn } from '../../lib/user-input.ts';
 import { confirmed, examples, lines } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
@@ -100,11 +100,12 @@ async function setAcl(path: string, rules: string, command: Command, context: Co
   const { recursive = false } = command.opts<{ recursive?: boolean }>();
   await withClient(globals, 'one command', async (task) => {
     const paths = recursive ? await checkedPaths(task, path, wanted, context) : [path];
-    const question = `Replace the ACLs of ${paths.length} nodes`;
+    const question = `Replace the ACLs of ${paths.length} nodes at and below ${path}`;
     if (paths.length > 1 && !(await confirmed(context, globals, question))) return;
     await countingChanges(context, paths.length, async (onDone) => {
       for (const target of paths) {
-        await task.client.setAcl(target, wanted, task.call);
+        const written = task.client.setAcl(target, wanted, task.call);
+        if ((await (recursive ? ifExists(written) : written)) === null) warn(context, `skipped ${target}: NoNode`);
         onDone();
       }
     });
