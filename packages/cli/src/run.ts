@@ -10,6 +10,8 @@ import { AllUnreachable, exitCodeOf, exitCodes, fileProblem } from './lib/exit-c
 import { outputFormats } from './lib/output.ts';
 import { resolveTarget } from './connection/target.ts';
 import type { Target } from './connection/target.ts';
+import { otherName, separatorHint, takenOptionsWarning, unknownCommandHint, zkCliHint } from './lib/usage-hints.ts';
+import { warn } from './lib/user-input.ts';
 import { parseDuration } from './lib/values.ts';
 import { colorsFor } from './lib/verb.ts';
 import { printable } from './lib/terminal.ts';
@@ -37,13 +39,17 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
   } catch (error) {
     // Commander has already printed the message. It also throws for --help, with exit code 0.
     if (error instanceof CommanderError) {
-      if (error.code === 'commander.unknownCommand') context.stderr.write(`${unknownCommandHint(argv, program)}\n`);
-      return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
+      if (error.exitCode === 0) return exitCodes.ok;
+      const hint =
+        zkCliHint(argv, program) ??
+        (error.code === 'commander.unknownCommand' ? unknownCommandHint(argv, program) : separatorHint(argv, program));
+      if (hint !== undefined) context.stderr.write(`${hint}\n`);
+      return exitCodes.usage;
     }
     if (error instanceof ChildEnded) return error.exitCode;
     const colors = colorsFor(context.stderr, context, program.opts<{ color: boolean }>().color);
     context.stderr.write(`${colors.red('corral:')} ${messageOf(error)}\n`);
-    for (const hint of [adviceOn(error), serverHint(error, program)])
+    for (const hint of [zkCliHint(argv, program) ?? adviceOn(error), serverHint(error, program)])
       if (hint !== undefined) context.stderr.write(`${colors.dim(`        ${hint}`)}\n`);
     return error instanceof NotStarted ? error.exitCode : exitCodeOf(error);
   }
@@ -54,54 +60,6 @@ function serverHint(error: unknown, program: Command): string | undefined {
   const source = program.opts<{ target?: Target }>().target?.serverSource;
   const isUnreachable = error instanceof AllUnreachable || exitCodeOf(error) === exitCodes.connect;
   return source !== undefined && isUnreachable ? `--server is set by ${source}` : undefined;
-}
-
-/** Maps zkCli command names to the equivalent corral commands, for hints. */
-const zkCliEquivalents = new Map(
-  Object.entries({
-    addWatch: 'watch -R',
-    addauth: 'context add',
-    config: 'cluster status',
-    delete: 'rm',
-    deleteall: 'rm -r',
-    delquota: 'quota rm',
-    getAcl: 'acl get',
-    getAllChildrenNumber: 'count',
-    getEphemerals: 'ephemerals',
-    listquota: 'quota get',
-    reconfig: 'cluster reconfig',
-    setAcl: 'acl set',
-    setquota: 'quota set',
-    whoami: 'context ls',
-  }),
-);
-
-function unknownCommandHint(argv: readonly string[], program: Command): string {
-  const group = program.commands.find((command) => command.commands.length > 0 && argv.includes(command.name()));
-  if (group !== undefined && argv.indexOf(group.name()) === 0)
-    return `corral ${group.name()} --help lists its commands`;
-  return otherName(argv, program) ?? 'corral --help lists the commands';
-}
-
-/** Common wrong guesses for command names. */
-const commonGuesses = new Map(
-  Object.entries({
-    metrics: 'mntr',
-    start: 'server',
-  }),
-);
-
-/** A hint for an unknown command that exists under another name or as a subcommand. */
-function otherName(argv: readonly string[], program: Command): string | undefined {
-  const name = argv.find((word) => zkCliEquivalents.has(word));
-  if (name !== undefined)
-    return `use corral ${zkCliEquivalents.get(name)}, or corral cli ${name} for the zkCli command`;
-  const meant = commonGuesses.get(argv[0]);
-  if (meant !== undefined) return `use corral ${meant}`;
-  const inGroups = program.commands.flatMap((group) =>
-    group.commands.filter((command) => command.name() === argv[0]).map(() => `corral ${group.name()} ${argv[0]}`),
-  );
-  return inGroups.length === 0 ? undefined : `use ${inGroups.join(' or ')}`;
 }
 
 /** Removes Commander's spelling suggestion, which would contradict our hint. */
@@ -130,6 +88,8 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
     );
   globalOptions(program);
   program.hook('preAction', async (_, action) => {
+    const warning = takenOptionsWarning(argv, action);
+    if (warning !== undefined) warn(context, warning);
     // Skip credentials for offline commands: `context rm` must work even if a saved password command fails.
     if (neverConnects(action)) return;
     const { context: name, auth } = program.opts<{ context?: string; auth: string[] }>();

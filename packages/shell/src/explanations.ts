@@ -25,7 +25,7 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   ConnectFailed: {
     meaning: 'No server could be reached at any of the addresses.',
     advice:
-      'check --server; corral ping tests each server, corral dev starts a local one; for TLS see corral context add --help',
+      'check --server; corral ping tests each server, corral cluster status shows a lost quorum, corral dev starts a local server; for TLS see corral context add --help',
   },
   ConnectionLoss: {
     meaning:

@@ -15,7 +15,7 @@ export const errorsInChinese: Readonly<Record<string, readonly [meaning: string,
   ],
   ConnectFailed: [
     '所有地址上的服务器都连不上。',
-    '检查 --server；corral ping 只测试连接，corral dev 可以启动一台试用的服务器；TLS 见 corral context add --help',
+    '检查 --server；corral ping 只测试连接，corral cluster status 可以查看是否失去多数派，corral dev 可以启动一台试用的服务器；TLS 见 corral context add --help',
   ],
   ConnectionLoss: [
     '收到响应之前连接断开了。正在进行的写入可能已生效，也可能没有。',
