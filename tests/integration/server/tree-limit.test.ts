@@ -1,4 +1,4 @@
-// A full tree, as applications and operators see it.
+// The limits of the tree and of watches, as applications and operators see them.
 
 import { connect } from '@corral/client';
 import { lock, queue, semaphore } from '@corral/recipes';
@@ -19,7 +19,8 @@ test('at the limit, the subtree is named, locks work and a queue drains', async 
   await zk.create('/rest', '');
   const size = Number(/tree_size_bytes\t(\d+)/.exec(await server.word('mntr'))![1]);
   await zk.set('/rest', new Uint8Array(300_000 - size));
-  await expect(jobs.put('more')).rejects.toMatchObject({ code: 'BadArguments' });
+  await expect(jobs.put('more')).rejects.toMatchObject({ code: 'BadArguments', retryable: false });
+  await expect(zk.create('/more', '')).rejects.toThrow('treeBytesMax');
 
   expect(await get('/api/v1/overview')).toContain('100 % of its limit of 300 kB; /app/jobs/items grew most');
   expect(await get('/metrics')).toContain('tree_growth_per_namespace{key="app"}');
@@ -32,4 +33,15 @@ test('at the limit, the subtree is named, locks work and a queue drains', async 
     if (++deliveries === 14) break;
   }
   await jobs.put('more');
+});
+
+test('a refused watch may be retried, and the error and the log name its limit', async () => {
+  const server = await startServer({ settings: { watchBytesMax: 1 } });
+  const zk = await connect(server.connectString);
+  onTestFinished(() => zk.close());
+  await zk.watch('/first').ready;
+  const refused = zk.get('/', { watch: () => undefined });
+  await expect(refused).rejects.toMatchObject({ code: 'BadArguments', retryable: true });
+  await expect(refused).rejects.toThrow('watchBytesMax');
+  await until(() => server.logText().includes('watches have reached watchBytesMax'));
 });

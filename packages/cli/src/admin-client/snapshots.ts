@@ -163,7 +163,7 @@ function* copiedChunks(file: string): Iterable<Uint8Array> {
 }
 
 /** Sends a snapshot to a server, which replaces all of its data, and returns the resulting zxid. */
-export async function restoreSnapshot(adminRequest: SnapshotRequest, file: string): Promise<string> {
+export async function restoreSnapshot(adminRequest: Omit<SnapshotRequest, 'signal'>, file: string): Promise<string> {
   const { endpoint, authorization, timeoutMs } = adminRequest;
   const body = Readable.toWeb(Readable.from(copiedChunks(file))) as ReadableStream<Uint8Array>;
   const headers = { authorization, 'content-type': 'application/octet-stream' };

@@ -16,6 +16,8 @@ export interface GlobalOptions {
   readonly color: boolean;
   /** The result of --server, --context and --auth, from run.ts. */
   readonly target: Target;
+  /** Cancels the requests of a command that handles signals itself. */
+  readonly signal?: AbortSignal;
 }
 
 export const globalsOf = (command: Command): GlobalOptions => command.optsWithGlobals<GlobalOptions>();
@@ -35,6 +37,9 @@ export interface Task {
   readonly withoutChroot?: <T>(work: (task: Task) => Promise<T>) => Promise<T>;
 }
 
+/** The same task for requests that a signal must not cancel. */
+export const uninterrupted = (task: Task): Task => ({ ...task, call: { ...task.call, signal: undefined } });
+
 export async function clientOptions(target: Target): Promise<ClientOptions> {
   const tls = target.tls === undefined ? {} : { tls: target.tls };
   const sasl = (target.sasl ?? target.kerberos) && (await import('./sasl.ts')).saslOption(target);
@@ -42,12 +47,13 @@ export async function clientOptions(target: Target): Promise<ClientOptions> {
 }
 
 export async function withClient<T>(
-  { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
+  { target, timeout, signal }: Pick<GlobalOptions, 'target' | 'timeout' | 'signal'>,
   lifetime: 'one command' | 'until interrupted',
   work: (task: Task) => Promise<T>,
   more: Pick<ClientOptions, 'readOnly' | 'maxRequestBytes'> = {},
 ): Promise<T> {
   const { connect } = await import('@corral/client');
+  signal?.throwIfAborted();
   // Fail fast: the first connect tries each server only once.
   let retries = 0;
   const briefly: RetryDelay = (attempt) => (attempt <= retries ? attempt * reconnectStepMs : null);
@@ -56,7 +62,11 @@ export async function withClient<T>(
   retries = reconnectsMax;
   try {
     const root = { target: { ...target, server: removeChroot(target.server) }, timeout };
-    return await work({ client, call: { timeout }, withoutChroot: (other) => withClient(root, 'one command', other) });
+    return await work({
+      client,
+      call: { timeout, signal },
+      withoutChroot: (other) => withClient(root, 'one command', other),
+    });
   } finally {
     await client.close();
   }

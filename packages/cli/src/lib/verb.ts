@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
+import type { NamedServer } from './server-text.ts';
 import { control, oneLine } from './terminal.ts';
 
 /** Appends examples to a command's help, and the matching ones to each subcommand's help. */
@@ -42,13 +43,18 @@ export function colorsFor(stream: { readonly isTTY?: boolean | undefined }, cont
   return Object.fromEntries(all) as Colors;
 }
 
-/** Prompts for confirmation unless -y is given. Throws UsageError if stdin is not a terminal. */
+/**
+ * Prompts for confirmation unless -y is given. The prompt begins with `target`, which may be a default that the user has
+ * forgotten. Throws UsageError if stdin is not a terminal.
+ */
 export async function confirmed(
   context: Context,
-  globals: { readonly yes: boolean },
-  question: string,
+  { yes, target }: { readonly yes: boolean; readonly target?: NamedServer },
+  action: string,
 ): Promise<boolean> {
-  if (globals.yes) return true;
+  if (yes) return true;
+  const { serverText } = await import('./server-text.ts');
+  const question = target === undefined ? action : `${serverText(target)}: ${action}`;
   if (context.stdin.isTTY !== true) throw new UsageError(`${question}: confirm with -y`);
   context.stderr.write(`${question}? [y/N] `);
   for await (const line of context.stdin) return /^y(es)?\s*$/i.test(line.toString());

@@ -38,16 +38,20 @@ export function fileSource(text: string): TreeSource & { readonly kind: 'file' }
   return { kind: 'file', file, top };
 }
 
+/** The global options for the location's ensemble. */
+export const globalsAt = ({ server }: TreeSource & { readonly kind: 'tree' }, globals: GlobalOptions): GlobalOptions =>
+  server === null ? globals : { ...globals, target: { ...globals.target, server, isServerNamed: true } };
+
 /** Runs `work` on a client connected to the location's ensemble. */
 export async function atTree<T>(
-  { server, path }: TreeSource & { readonly kind: 'tree' },
+  location: TreeSource & { readonly kind: 'tree' },
   globals: GlobalOptions,
   lifetime: 'one command' | 'until interrupted',
   work: (task: Task) => Promise<T>,
 ): Promise<T> {
-  const target = server === null ? globals.target : { ...globals.target, server };
+  const { path } = location;
   try {
-    return await withClient({ ...globals, target }, lifetime, work);
+    return await withClient(globalsAt(location, globals), lifetime, work);
   } catch (error) {
     if (ZkError.is(error, 'NoNode') && error.path === path && (await isLocalFile(path)))
       error.message += `; ${fileAdvice(path)}`;

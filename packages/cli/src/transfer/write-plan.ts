@@ -2,6 +2,7 @@
 
 import { HistoryError, applyPlan, collisionText, listText } from '@corral/server/history';
 import type { Checked, Outcome } from '@corral/server/history';
+import { uninterrupted } from '../connection/with-client.ts';
 import type { Task } from '../connection/with-client.ts';
 import type { Context } from '../lib/context.ts';
 import { CodedError } from '../lib/exit-codes.ts';
@@ -33,6 +34,7 @@ export async function writePlan(
   options: WriteOptions = {},
 ): Promise<Outcome> {
   const { resume = 'repeat the command', shown = (path: string): string => path } = options;
+  task.call.signal?.throwIfAborted();
   // Only a chroot can be missing.
   if (checked.plan.steps.some(({ op, path }) => op === 'create' && path === '/'))
     await task.withoutChroot!(({ client, call }) => createParents(client, task.client.fullPath('/'), call));
@@ -50,7 +52,8 @@ export async function writePlan(
 
 async function withProgress(task: Task, schedule: Checked, context: Context, resume: string): Promise<Outcome> {
   const [{ stderr }, { plan }] = [context, schedule];
-  const tree = { ...liveTree(task), interrupted: () => context.interrupted() };
+  // The writer stops by itself after a signal, because it may have to open a parent that it has closed.
+  const tree = { ...liveTree(uninterrupted(task)), interrupted: () => context.interrupted() };
   let [done, total, reportedAt] = [0, 0, Date.now()];
   let bar = progress(context, 'transactions');
   const state = (): string => `${done} of ${counted(total, 'transaction')}`;
@@ -65,7 +68,7 @@ async function withProgress(task: Task, schedule: Checked, context: Context, res
     stderr.write(line(state()));
   };
   try {
-    return await applyPlan(tree, plan, { schedule, onProgress }).finally(() => bar.end());
+    return await applyPlan(tree, plan, { schedule, onProgress, signal: task.call.signal }).finally(() => bar.end());
   } catch (error) {
     if (total > 1 || done > 0) stderr.write(line(`corral: stopped after ${state()}; to resume, ${resume}`));
     throw error;

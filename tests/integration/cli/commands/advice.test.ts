@@ -61,3 +61,54 @@ it.each(['https://u:hunter2@127.0.0.1:1', 'u:hunter2,x@127.0.0.1:1'])('--admin %
   expect(text).not.toContain('hunter2');
   expect(text).toContain('--auth');
 });
+
+it.each([
+  ['create -s /job- x', '-m persistentSequential'],
+  ['create -e /job x', '-m ephemeral'],
+  ['create -s -e /job x', 'ephemeralSequential'],
+  ['create -es /job x', 'ephemeralSequential'],
+  ['get -s /a', 'corral stat'],
+  ['get /a -s', 'corral stat'],
+  ['ls -s /', 'corral cli ls -s'],
+  ['-y ls -w /', 'corral watch'],
+  ['set -v 1 /a x', '--version'],
+  ['-server 127.0.0.1:1 ls /', 'use --server'],
+  ['ls / -timeout 5', 'use --timeout'],
+  ['lock /job ls -l', 'put -- before'],
+  ['queue take /jobs sort -r', 'put -- before'],
+])('%s suggests %s', async (line, advice) => {
+  expect(await failure(line)).toContain(advice);
+});
+
+it('-s with an address is not taken for a flag of zkCli', async () => {
+  expect(await failure(`get -s 127.0.0.1:${corral.port} /missing`)).not.toContain('zkCli');
+});
+
+it.each(['lock /l', 'elect /e', 'semaphore /s', 'barrier enter /b --parties 1', 'queue take /q'])(
+  '%s warns if it takes an option from behind its command',
+  async (line) => {
+    const errorsOf = async (rest: string): Promise<string> => {
+      await corral(['queue', 'put', '/q', 'job']);
+      const { code, err } = await corral(`${line} ${rest}`.split(' '));
+      expect(code).toBe(0);
+      return err;
+    };
+    expect(await errorsOf('true -y')).toContain('put -- before');
+    for (const rest of ['-- true -y', '-y true']) expect(await errorsOf(rest)).not.toContain('warning');
+  },
+);
+
+it.each(['rm -r /ask', 'mv -r /ask /new', 'acl set -R /ask open', 'sync /ask/a/b /ask2', 'sync /ask /new --watch'])(
+  '%s names the server that it would change, but no password',
+  async (line) => {
+    for (const top of ['/ask', '/ask2']) await corral(['create', '-p', `/root${top}/a/b`, '']);
+    const server = `127.0.0.1:${corral.port}/root`;
+    const text = await failure(`${line} -s zk://ann:hush@${server}`);
+    expect(text).toMatch(new RegExp(`${server}: .*confirm with -y`));
+    expect(text).not.toContain('hush');
+  },
+);
+
+it('sync names the server of its target', async () => {
+  expect(await failure('sync /ask 127.0.0.1:1/copy --watch')).toContain('127.0.0.1:1: Make /copy follow /ask');
+});

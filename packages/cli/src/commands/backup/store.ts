@@ -29,7 +29,7 @@ export const partialPrefix = '.partial-';
 /** Size limit of an object, compressed or not. Only a huge transaction makes one exceed a few megabytes. */
 export const objectBytesMax = 128 << 20;
 
-export const directoryStore = (root: string): Store => ({
+export const directoryStore = (root: string, interrupted?: AbortSignal): Store => ({
   async list() {
     const keys: string[] = [];
     for (const directory of await readdir(root, { withFileTypes: true })) {
@@ -40,6 +40,7 @@ export const directoryStore = (root: string): Store => ({
     return keys;
   },
   async get(key) {
+    interrupted?.throwIfAborted();
     const found = await stat(join(root, key)).catch(unless('ENOENT'));
     if (found === undefined) return undefined;
     if (!found.isFile() || found.size > objectBytesMax)
@@ -47,10 +48,12 @@ export const directoryStore = (root: string): Store => ({
     return readFile(join(root, key)).catch(unless('ENOENT'));
   },
   async put(key, bytes) {
+    interrupted?.throwIfAborted();
     await makeDirectory(dirname(join(root, key)));
     await writePrivately(join(root, key), [bytes]);
   },
   async remove(key) {
+    interrupted?.throwIfAborted();
     await rm(join(root, key), { force: true });
     await rmdir(dirname(join(root, key))).catch(unless('ENOTEMPTY', 'ENOENT'));
   },

@@ -201,12 +201,13 @@ export async function prune(call: Call, { keep, history }: { keep?: number; hist
   });
 }
 
-async function removeHistory({ context, globals }: Call, store: Store, history: string): Promise<string[]> {
+async function removeHistory({ location, context, globals }: Call, store: Store, history: string): Promise<string[]> {
   const { chains, others } = await readCatalog(store);
   const directories = [...chains, ...others].filter((directory) => directory.history === history);
   if (directories.length === 0)
     throw new UsageError(`no backup at this location has the history id ${history}; see corral backup list`);
-  if (!(await confirmed(context, globals, `Remove all backups of history ${history}`))) return [];
+  if (!(await confirmed(context, { yes: globals.yes }, `Remove all backups of history ${history} from ${location}`)))
+    return [];
   for (const directory of directories) await removeChainDir(store, directory);
   return directories.map(({ id }) => id);
 }

@@ -9,6 +9,7 @@ import type { Change, Preview } from '@corral/server/cluster';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { printJson } from '../../lib/output.ts';
+import { serverText } from '../../lib/server-text.ts';
 import { withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { serversOf } from '../../connection/servers.ts';
@@ -60,7 +61,8 @@ export async function reconfigure(
         });
       return;
     }
-    if (planned.lowersTolerance && flags.yes !== true && !(await confirmed(context))) return;
+    if (planned.lowersTolerance && flags.yes !== true && !(await confirmed(context, globals))) return;
+    globals.signal?.throwIfAborted();
     const config = await submit(client, change, planned, globals);
     const version = zxidHex(config.version);
     if (isText) context.stderr.write(`done: the configuration has version ${version} now\n`);
@@ -88,10 +90,10 @@ async function currentConfig(client: Client, call: CallOptions): Promise<Ensembl
   return parseEnsembleConfig(config);
 }
 
-async function confirmed(context: Context): Promise<boolean> {
+async function confirmed(context: Context, { target }: GlobalOptions): Promise<boolean> {
   if (context.stdin.isTTY !== true)
-    throw new UsageError('the ensemble would survive fewer failures: confirm with --yes');
-  context.stderr.write('Do it anyway? [y/N] ');
+    throw new UsageError(`${serverText(target)}: the ensemble would survive fewer failures: confirm with --yes`);
+  context.stderr.write(`${serverText(target)}: Do it anyway? [y/N] `);
   for await (const line of context.stdin) return /^y(es)?\s*$/i.test(line.toString());
   return false;
 }

@@ -1,7 +1,7 @@
 // corral cluster recover: gives an ensemble whose members have lost their votes a quorum again. It keeps no state of its
 // own, so it can be interrupted, repeated, and run on one machine after another.
 
-import { formatZxid } from '@corral/protocol';
+import { formatHostPort, formatZxid } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
 import { allFailedError, askAsAdmin } from '../../admin-client/servers.ts';
 import { verifiedAdmin } from '../../admin-client/votes.ts';
@@ -57,7 +57,7 @@ export class Recovery {
       this.#print(...elsewhere);
       return this.#finish('nothing was changed', null, members, plan);
     }
-    if (ports.size > 0) await this.#confirm([...ports.keys()], plan);
+    if (ports.size > 0) await this.#confirm(ports, plan);
     for (const [member, port] of ports) await this.#restore(member, port, plan);
     const isRestored = (): boolean => plan.restore.every(({ id }) => this.#survey.of(id)?.hasVote === true);
     if (elsewhere.length > 0 && !(await this.#survey.until(concurrentRunsMs, isRestored)))
@@ -110,9 +110,11 @@ export class Recovery {
     return { ports, elsewhere };
   }
 
-  async #confirm(members: readonly Member[], { source }: Plan): Promise<void> {
+  async #confirm(ports: ReadonlyMap<Member, Port>, { source }: Plan): Promise<void> {
+    const members = [...ports.keys()];
+    const target = { server: [...ports.values()].map(formatHostPort).join() };
     const question = `Restore the vote of ${serverList(members.map(({ id }) => id))} and accept this loss`;
-    if (!(await confirmed(this.#context, this.#globals, question)))
+    if (!(await confirmed(this.#context, { yes: this.#globals.yes, target }, question)))
       throw new UsageError('not confirmed, so nothing was changed');
     // The prompt may have been open for long.
     const now = await this.#members();

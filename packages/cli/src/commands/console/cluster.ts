@@ -68,6 +68,7 @@ export class Cluster implements RemoteCluster {
   }
 
   access(signal: AbortSignal): ReturnType<RemoteCluster['access']> {
+    if (this.link.stopping.signal.aborted) throw new ProblemError('Unavailable', 'corral console is stopping');
     // Each request of a scan's window may wait on it.
     setMaxListeners(0, signal);
     return { tree: this.#tree(signal), past: this.#past(signal), subscribe: (topic, path) => this.#feed(topic, path) };

@@ -1,3 +1,5 @@
+import { ZkError } from '@corral/client';
+import type { StreamEvent } from '@corral/client';
 import { Interrupted } from '@corral/server/history';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -9,11 +11,11 @@ import { planCopy } from '../../transfer/copy.ts';
 import { addCounterOptions } from '../../transfer/counter-options.ts';
 import { writePlan } from '../../transfer/write-plan.ts';
 import { refuseNested } from '../../transfer/nested.ts';
-import { atTree, parseTreeSource, treeSourceHelp, readTreeSource } from '../../transfer/tree-source.ts';
+import { atTree, globalsAt, parseTreeSource, treeSourceHelp, readTreeSource } from '../../transfer/tree-source.ts';
 import type { TreeSource } from '../../transfer/tree-source.ts';
 import { printJson } from '../../lib/output.ts';
 import { pause } from '../../lib/time.ts';
-import { confirmed, counted, examples, line } from '../../lib/verb.ts';
+import { aborted, confirmed, counted, examples, line } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 
@@ -68,7 +70,8 @@ async function once(source: TreeSource, target: Tree, flags: SyncFlags, globals:
     const checked = await announcePlan(task, plan, context, flags);
     if (flags.dryRun === true) return printCount(changes.length, globals, context);
     const extra = changes.filter(({ op }) => op === 'delete').length;
-    if (extra > 1 && !(await confirmed(context, globals, `Delete ${extra} nodes of ${target.path}`))) return;
+    const question = `Delete ${extra} nodes of ${target.path}`;
+    if (extra > 1 && !(await confirmed(context, globalsAt(target, globals), question))) return;
     await writePlan(task, checked, context);
     await printCount(changes.length, globals, context);
   });
@@ -86,36 +89,63 @@ const retryMs = 2000;
 
 /** Logs and retries connection errors until interrupted, so that --watch survives an outage of either side. */
 async function withRetry(work: () => Promise<unknown>, signal: AbortSignal, context: Context): Promise<void> {
-  const { ZkError } = await import('@corral/client');
-  for (;;) {
+  while (!signal.aborted) {
     try {
       await work();
       return;
     } catch (error) {
-      if (signal.aborted && !(error instanceof Interrupted)) return;
       if (!ZkError.is(error) || !error.retryable) throw error;
       context.stderr.write(line(`${error.message}; trying again`));
     }
     await pause(retryMs, signal);
-    if (signal.aborted) return;
   }
 }
 
-/** Each event triggers a full comparison, so changes made during a disconnect are not missed. */
-async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
-  const signal = context.interrupted();
-  // Deletions are confirmed once, up front, instead of in every pass.
-  const asked = { ...globals, yes: true };
-  const extraAllowed = await confirmed(context, globals, `Follow ${source.path}, deletions included`);
-  if (!extraAllowed) return;
-  await atTree(source, globals, 'until interrupted', async ({ client }) => {
-    const events = client.watch(source.path, { recursive: true, signal });
-    await events.ready;
-    await once(source, target, flags, asked, context);
-    for await (const event of events) {
-      context.stderr.write(line(`${event.type} ${event.path}`));
-      await pause(settleMs, signal);
-      await withRetry(() => once(source, target, flags, asked, context), signal, context);
+/** Logs the events, and yields once for all that have arrived since it last did. */
+async function* bursts(
+  events: AsyncIterable<StreamEvent>,
+  signal: AbortSignal,
+  context: Context,
+): AsyncGenerator<void> {
+  let pending = new AbortController();
+  const ended = new AbortController();
+  const listen = async (): Promise<void> => {
+    for await (const { type, path } of events) {
+      context.stderr.write(line(`${type} ${path}`));
+      pending.abort();
     }
-  });
+  };
+  const end = (): void => {
+    ended.abort();
+    pending.abort();
+  };
+  const listening = listen();
+  listening.then(end, end);
+  for (;;) {
+    await aborted(pending.signal);
+    await pause(settleMs, signal);
+    if (ended.signal.aborted) return await listening;
+    pending = new AbortController();
+    yield;
+  }
+}
+
+/** Each pass is a full comparison, so changes made during a disconnect are not missed. */
+async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
+  // Deletions are confirmed once, up front, instead of in every pass.
+  const question = `Make ${target.path} follow ${source.path}, deletions included`;
+  if (!(await confirmed(context, globalsAt(target, globals), question))) return;
+  const signal = context.interrupted();
+  const pass = (): Promise<void> => once(source, target, flags, { ...globals, yes: true, signal }, context);
+  try {
+    await atTree(source, globals, 'until interrupted', async ({ client }) => {
+      const events = client.watch(source.path, { recursive: true, signal });
+      await events.ready;
+      await pass();
+      for await (const _ of bursts(events, signal, context)) await withRetry(pass, signal, context);
+    });
+  } catch (error) {
+    // A signal is the normal end, unless it leaves a pass half written.
+    if (!signal.aborted || error instanceof Interrupted) throw error;
+  }
 }

@@ -61,6 +61,7 @@ async function execute(
   const found = type === 'created' || type === 'changed' ? await ifExists(client.get(path, call)) : null;
   const env = { ...context.env, CORRAL_EVENT: type, CORRAL_PATH: path };
   const input = found?.data ?? '';
+  call.signal?.throwIfAborted();
   const code = await runScript(script, [], { env, input });
   if (code !== 0) context.stderr.write(line(`${script} exited with ${code} after ${type} ${path}`));
 }

@@ -50,7 +50,7 @@ export function registerBench(program: Command, context: Context): void {
       const globals = globalsOf(command);
       const plan = planOf(flags);
       const isLocal = /^(127\.|localhost|\[?::1)/.test(globals.server);
-      const question = `Put load on ${globals.server} for ${plan.durationMs / 1000} s`;
+      const question = `Put load on the servers for ${plan.durationMs / 1000} s`;
       if (!isLocal && !(await confirmed(context, globals, question))) return;
       const found = await measure(plan, globals, context);
       await report(context, globals.output, { value: found, text: () => describe(found) });

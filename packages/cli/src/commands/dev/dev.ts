@@ -54,14 +54,15 @@ export function registerDev(program: Command, context: Context): void {
       if (persist === undefined && (flags.console ?? 'write') !== 'write')
         throw new UsageError(`--console ${flags.console} is for an ensemble with --persist and --nodes above 1`);
       // Install the signal handlers now, so that Ctrl-C shuts down cleanly and removes the temporary directory.
-      context.interrupted();
+      const signal = context.interrupted();
       const playground = await start(nodes, flags, context);
       try {
         if (flags.seed !== undefined) await seed(playground, flags.seed, context);
+        if (signal.aborted) return;
         greet(playground, flags, context, colorsFor(context.stdout, context, globalsOf(command).color));
         const { readKeys, supervise } = await import('./keys.ts');
         if (persist !== undefined) await supervise(playground, context);
-        else if (context.terminal === undefined || nodes === 1) await aborted(context.interrupted());
+        else if (context.terminal === undefined || nodes === 1) await aborted(signal);
         else await readKeys(playground, context.terminal, context);
       } finally {
         await playground.stop();
@@ -129,12 +130,15 @@ async function seed({ connectString, caFile }: Playground, file: string, context
     connectString,
     caFile === undefined ? {} : { tls: { ca: decodePem(caFile, await context.readFile(caFile)) } },
   );
+  const signal = context.interrupted();
   try {
     // Create only missing nodes, so that changes made in an earlier --persist run are kept.
-    const task = { client, call: {} };
+    const task = { client, call: { signal } };
     const { plan, changes } = await planCopy(task, { nodes, to: '/', existing: { only: 'existence' }, counters: true });
     await writePlan(task, await checkPlan(task, plan, {}), context);
     context.stderr.write(`${changes.length} nodes loaded from ${file}\n`);
+  } catch (error) {
+    if (!signal.aborted) throw error;
   } finally {
     await client.close();
   }

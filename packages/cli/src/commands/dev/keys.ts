@@ -9,12 +9,14 @@ import type { Playground } from './playground.ts';
 
 /** Reads lines until q, Ctrl-C or the end of input. */
 export async function readKeys(playground: Playground, terminal: Terminal, context: Context): Promise<void> {
-  const lines = createInterface({ ...terminal, prompt: '> ' });
   const signal = context.interrupted();
+  if (signal.aborted) return;
+  const lines = createInterface({ ...terminal, prompt: '> ' });
   signal.addEventListener('abort', () => lines.close(), { once: true });
   lines.on('SIGINT', () => lines.close());
   lines.prompt();
   for await (const line of lines) {
+    if (signal.aborted) return;
     const answer = await runKey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
     if (answer === null) return lines.close();
     if (answer !== '') context.stderr.write(`${answer}\n`);
@@ -40,6 +42,7 @@ export async function supervise(playground: Playground, context: Context): Promi
   const lines = createInterface({ input: stdin instanceof Readable ? stdin : Readable.from(stdin), signal });
   try {
     for await (const line of lines) {
+      if (signal.aborted) return;
       const answer = await runKey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
       if (answer === null) return;
       if (answer !== '') stdout.write(`${answer}\n`);

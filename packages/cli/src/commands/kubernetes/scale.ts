@@ -49,7 +49,7 @@ export async function scale(
       const change = await nextChange(await membersNow(globals), wanted, downOnly, ask);
       if (change === undefined)
         return notify(`done: ${downOnly ? 'the StatefulSet can scale down to' : 'the voters are'} ${names(wanted)}`);
-      await reconfigure(change, { yes: true }, globals, context);
+      await reconfigure(change, { yes: true }, { ...globals, signal: interrupted }, context);
     } catch (error) {
       // Retry authentication failures too: pods with the old password may still be running.
       const { message } = error as Error;

@@ -1,6 +1,7 @@
 import { endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { SessionView } from '@corral/api';
 import type { Command } from 'commander';
+import { formatHostPort } from '@corral/protocol';
 import type { AdminResult, Port } from '@corral/server/cluster';
 import { adminServers, askAsAdmin, failureOf, allFailedError } from '../../admin-client/servers.ts';
 import { parseSession } from '../../lib/values.ts';
@@ -77,9 +78,10 @@ async function end(
 ): Promise<void> {
   const isSingle = ids.length === 1;
   const what = isSingle ? `the session ${ids[0]} and delete its` : `${ids.length} sessions and delete their`;
-  if (!(await confirmed(context, globals, `end ${what} ephemeral nodes`)))
-    throw new UsageError('not confirmed, so the session was not closed');
   const endpoints = await adminServers(admin, globals, 'all members');
+  const target = admin === undefined ? globals.target : { server: endpoints.map(formatHostPort).join() };
+  if (!(await confirmed(context, { yes: globals.yes, target }, `end ${what} ephemeral nodes`)))
+    throw new UsageError('not confirmed, so the session was not closed');
   const rows: { id: string; ephemerals: number }[] = [];
   try {
     for (const id of ids) {

@@ -4,7 +4,7 @@ import type { Context } from '../../lib/context.ts';
 import { endWith, runHeld, waitFor, whileConnected } from './run-while-held.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { parseCount } from '../../lib/values.ts';
-import { examples } from '../../lib/verb.ts';
+import { aborted, examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
 interface EnterFlags {
@@ -56,6 +56,10 @@ export function registerBarrier(program: Command, context: Context): void {
   );
 }
 
+/** Passing the signal to `leave` would lift its time limit on an outage. */
+const unlessAborted = (leaving: Promise<void>, signal: AbortSignal): Promise<void> =>
+  Promise.race([leaving, aborted(signal).then(() => signal.throwIfAborted())]);
+
 async function enter(path: string, child: string[], flags: EnterFlags, command: Command, context: Context) {
   commandOf(child);
   const parties = parseCount(flags.parties);
@@ -65,7 +69,11 @@ async function enter(path: string, child: string[], flags: EnterFlags, command: 
     const meeting = doubleBarrier(client, path, { parties });
     const entered = await waitFor(context, flags.wait, (signal) => meeting.enter({ signal }));
     const ended = await runHeld(child, { signal: entered.signal }, path, context);
-    if (!entered.signal.aborted) await entered.leave();
+    if (entered.signal.aborted) return ended;
+    if (!context.interrupted().aborted)
+      await waitFor(context, undefined, (signal) => unlessAborted(entered.leave(), signal));
+    // A command that has handled the signal may have done its part, and exit code 0 says that all have.
+    else if (ended === 0) await entered.leave();
     return ended;
   });
   endWith(code);

@@ -75,14 +75,14 @@ export function registerSnapshot(program: Command, context: Context): void {
   );
 }
 
-async function adminRequest(admin: string | undefined, globals: GlobalOptions, context: Context) {
+async function adminRequest(admin: string | undefined, globals: GlobalOptions) {
   const [{ readerAuthorization }, { adminServers }] = await Promise.all([
     import('../../admin-client/reader-login.ts'),
     import('../../admin-client/servers.ts'),
   ]);
   const [endpoint] = await adminServers(admin, globals, 'named');
   const authorization = await readerAuthorization(globals, [endpoint]);
-  return { endpoint, authorization, timeoutMs: globals.timeout, signal: context.interrupted() };
+  return { endpoint, authorization, timeoutMs: globals.timeout };
 }
 
 async function save(
@@ -94,10 +94,8 @@ async function save(
   const { saveSnapshot } = await import('../../admin-client/snapshots.ts');
   const shown = progress(context, 'bytes');
   try {
-    const saved = await saveSnapshot(await adminRequest(admin, globals, context), file, {
-      replace: force,
-      progress: shown,
-    });
+    const asked = { ...(await adminRequest(admin, globals)), signal: context.interrupted() };
+    const saved = await saveSnapshot(asked, file, { replace: force, progress: shown });
     const text = () => `${saved.file}\n`;
     await report(context, globals.output, { value: saved, text });
     context.stderr.write(line(`${saved.nodes} nodes, ${byteText(saved.bytes)}, as of ${saved.zxid}; checksums match`));
@@ -115,9 +113,9 @@ async function restore(
 ): Promise<void> {
   const facts = inspectSnapshot(new NodeFiles(), file);
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
-  const asked = await adminRequest(admin, globals, context);
+  const asked = await adminRequest(admin, globals);
   const question = `Replace all data of the server at ${formatHostPort(asked.endpoint)} with ${facts.summary.nodes} nodes`;
-  if (!(await confirmed(context, globals, question))) return;
+  if (!(await confirmed(context, { yes: globals.yes }, question))) return;
   const { restoreSnapshot } = await import('../../admin-client/snapshots.ts');
   const zxid = await restoreSnapshot(asked, file);
   await report(context, globals.output, {
