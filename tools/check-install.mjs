@@ -8,6 +8,6 @@ if (
   !existsSync(new URL('../dist/built-only-with-install-scripts-enabled/dist/main.js', import.meta.url))
 ) {
   console.error(`Corral was installed without its code, because the package manager did not build it.
-Run "npm pack URL" with Corral's git URL, and install the resulting tarball.`);
+Run "npm pack --allow-git=all URL" with Corral's git URL, and install the resulting tarball.`);
   process.exitCode = 1;
 }

@@ -24,7 +24,7 @@ if (isTemporaryClone && isGlobal) {
   // That install inherits --global, and replaces the package with a link to the clone, which npm then deletes.
   console.error(`npm cannot build a package from a git URL during a global install. Pack it first, with the same URL:
 
-  npm install --global "./$(npm pack --silent URL)"
+  npm install --global "./$(npm pack --silent --allow-git=all URL)"
 `);
   process.exitCode = 1;
 } else if (isPacking) {

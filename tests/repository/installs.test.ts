@@ -75,7 +75,7 @@ function problemOf([program, verb = '', ...rest]: readonly string[]): string | u
 
 const problemsOf = (page: string): string[] =>
   commandsOf(page).flatMap((words) => {
-    const problem = problemOf(words);
+    const problem = problemOf(words.filter((word) => word !== '--allow-git=all'));
     return problem === undefined ? [] : [`${words.join(' ')}: ${problem}`];
   });
 
@@ -90,6 +90,7 @@ describe('the commands of the pages', () => {
     'npx @corral/cli dev',
     'npx -y zkCli',
     'npx tsc',
+    'npx --allow-git=all corral',
     'npm exec corral',
     'cd app && sudo npm i -g corral',
     'npm install \\\n  @corral/client',

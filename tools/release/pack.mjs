@@ -67,8 +67,9 @@ export async function pack(release, target) {
     const earlier = new RegExp(`^corral-(${published.map(({ name }) => name).join('|')})-[\\d.]+\\.tgz$`);
     for (const name of readdirSync(target)) if (earlier.test(name)) rmSync(join(target, name));
     const args = ['pack', '--json', '--pack-destination', target, ...published.map(({ name }) => `./${name}`)];
+    // npm 11 prints an array, and npm 12 an object by name.
     /** @type {{ filename: string, size: number, unpackedSize: number, entryCount: number }[]} */
-    const tarballs = JSON.parse(execFileSync(...npmCommand(args), { cwd: work, encoding: 'utf8' }));
+    const tarballs = Object.values(JSON.parse(execFileSync(...npmCommand(args), { cwd: work, encoding: 'utf8' })));
     for (const { filename, size, unpackedSize, entryCount } of tarballs)
       console.log(`${join(target, filename)}: ${kB(size)}, unpacked ${kB(unpackedSize)} in ${entryCount} files`);
   } finally {

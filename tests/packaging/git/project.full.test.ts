@@ -18,7 +18,7 @@ const bin = join(dir, 'node_modules/.bin');
 let dev: DevServer;
 
 beforeAll(async () => {
-  await npm(dir, 'install', url);
+  await npm(dir, 'install', '--allow-git=all', url);
   dev = await startDev(dir, join(bin, 'corral'));
   return dev.close;
 });
