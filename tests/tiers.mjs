@@ -19,6 +19,7 @@ const under = (dir, names) => names.split(' ').map((name) => `${dir}/${name}`);
 
 const everything = [''];
 const docs = ['docs/', 'README'];
+const installPage = 'docs/guide/operate/install.md';
 /** Coverage is measured only inside vitest, so it takes the tests that mostly run the product there. */
 const covered = ['packages/', ...under('tests/integration', 'server/ client/ testing/ cli/commands/')];
 
@@ -49,6 +50,9 @@ export const parts = {
   'chart-scaling': { tier: 'full', paths: under('tests/packaging/chart', 'scaling. manifest.') },
   npm: { tier: 'ci', paths: ['tests/packaging/npm/'] },
   'npm-git': { tier: 'full', paths: ['tests/packaging/git/'] },
+  'npm-versions': { tier: 'full', paths: ['tests/packaging/npm-versions/'], reads: [installPage] },
+  'npm-versions-git': { tier: 'full', paths: ['tests/packaging/npm-versions/git-url.'], reads: [installPage] },
+  rehearsal: { tier: 'full', paths: ['tests/packaging/release/'] },
   packages: { tier: 'full', paths: under('tests/packaging', 'executable/ debian/ image/') },
   'packages-data': { tier: 'full', paths: under('tests/packaging', 'backup/ migrate/') },
   guest: { tier: 'full', paths: ['tests/packaging/guest/'] },

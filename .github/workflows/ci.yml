@@ -61,7 +61,7 @@ jobs:
       # `.ci/run` would switch to the Node that the executable ships.
       - run: npm test -- packages/ tests/smoke/ tests/integration/
         if: matrix.node != 24
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: matrix.part == 'coverage'
         with:
           name: coverage

@@ -1,9 +1,11 @@
 # Publishes a tag under the names in release.json; CONTRIBUTING.md lists the secrets. After a failure, rerun the failed jobs.
+# A manual run is a rehearsal: it audits and builds, needs no tag, and publishes nothing.
 name: Release
 
 on:
   push:
     tags: ['v[0-9]+.[0-9]+.[0-9]+']
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -21,16 +23,24 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
         with: { node-version-file: .nvmrc }
-      - name: The tag is the version
-        run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
-      - run: node tools/release.mjs --check
+      - name: Check the tag
+        if: github.event_name == 'push'
+        run: |
+          test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
+          node tools/release.mjs --check
+      - name: Install the KDC that the tarballs are tested with
+        run: |
+          sudo apt-get update
+          sudo DEBIAN_FRONTEND=noninteractive apt-get install -y krb5-kdc krb5-admin-server krb5-user
       - run: npm test
       - run: npm run release -- --dry-run
       - run: npm run release -- --artifacts
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: { name: release, path: dist/release }
 
+  # The other jobs that publish need this one.
   image-and-chart:
+    if: github.event_name == 'push'
     needs: [audit, build]
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -38,11 +48,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with: { name: release, path: dist/release }
       - uses: docker/setup-qemu-action@v3
       - uses: docker/setup-buildx-action@v3
-      - name: Push
+      - name: Push the image
         env:
           OCI_USERNAME: ${{ secrets.OCI_USERNAME }}
           OCI_PASSWORD: ${{ secrets.OCI_PASSWORD }}
@@ -51,12 +61,18 @@ jobs:
           registry=$(jq -r .ociRegistry release.json)
           node=$(jq -r '.components[] | select(.name == "node") | .version' dist/release/sbom.json)
           docker login "${registry%%/*}" --username "$OCI_USERNAME" --password-stdin <<< "$OCI_PASSWORD"
-          helm registry login "${registry%%/*}" --username "$OCI_USERNAME" --password-stdin <<< "$OCI_PASSWORD"
           docker buildx build --push --tag "$registry/corral:$version" --platform linux/amd64,linux/arm64 \
             --build-arg "NODE_IMAGE=docker.io/library/node:$node-bookworm-slim" \
             --label "org.opencontainers.image.source=$(jq -r .repository release.json)" \
             --file deploy/Dockerfile .
-          helm push "dist/release/corral-$version.tgz" "oci://$registry/charts"
+      - name: Push the chart
+        env:
+          OCI_USERNAME: ${{ secrets.OCI_USERNAME }}
+          OCI_PASSWORD: ${{ secrets.OCI_PASSWORD }}
+        run: |
+          registry=$(jq -r .ociRegistry release.json)
+          helm registry login "${registry%%/*}" --username "$OCI_USERNAME" --password-stdin <<< "$OCI_PASSWORD"
+          helm push "dist/release/corral-${GITHUB_REF_NAME#v}.tgz" "oci://$registry/charts"
 
   # After the image, because a version on npm can never be replaced.
   npm:
@@ -66,30 +82,26 @@ jobs:
     environment: release
     permissions:
       contents: read
-      id-token: write # for provenance
+      id-token: write # for trusted publishing and provenance
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
         with: { node-version-file: .nvmrc }
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with: { name: release, path: dist/release }
       - name: Publish
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: |
-          registry=$(npm config get registry)
-          echo "${registry#https:}:_authToken=\${NPM_TOKEN}" >> ~/.npmrc
-          node tools/release.mjs --publish --registry "$registry" --provenance
+        run: node tools/release.mjs --publish --registry "$(npm config get registry)" --provenance
 
+  # Not after npm: the first version is published there by hand, from these files.
   files:
-    needs: npm
+    needs: image-and-chart
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with: { name: release }
       - name: Create the release
         env:

@@ -22,10 +22,12 @@ export async function helm(
   values?: Values,
   env: Record<string, string> = {},
 ): Promise<string> {
-  const bin = await condaInstall('helm', ['kubernetes-helm=3.19.0']);
   const all = [...args, '--namespace', namespace, ...(values ? ['--values', '-'] : [])];
-  return run(join(bin, 'helm'), all, { input: JSON.stringify(values), env });
+  return run(await helmProgram(), all, { input: JSON.stringify(values), env });
 }
+
+export const helmProgram = async (): Promise<string> =>
+  join(await condaInstall('helm', ['kubernetes-helm=3.19.0']), 'helm');
 
 /** The objects of the release `corral`, hooks included. */
 export async function render(values: Values, ...flags: string[]): Promise<Manifest[]> {

@@ -1,22 +1,20 @@
 // The tarballs as users get them after a release: from a registry, here one on loopback.
 
-import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { once } from '../../harness/install.ts';
-import { asset, store } from '../../harness/places.ts';
 import { freePort } from '../../harness/ports.ts';
-import { start, stop } from '../../harness/process.ts';
-import { eventually } from '../../harness/wait.ts';
 import { commandTests } from './command.ts';
 import { expectReadmeLock, libraryTests } from './libraries.ts';
 import { emptyProject, node, npm, npmFlags, prefixFlags, read, startDev } from './project.ts';
 import type { DevServer } from './project.ts';
 import { packages, packed, version } from './tarballs.ts';
+import { startVerdaccio } from './verdaccio.ts';
 
 const tarball = packed();
 const [registry, minimal, application, prefix] = Array.from({ length: 4 }, emptyProject);
-const host = `127.0.0.1:${await freePort()}`;
+const port = await freePort();
+const host = `127.0.0.1:${port}`;
 const options = [
   `--@corral:registry=http://${host}/`,
   // npm publishes nothing without a token; this registry ignores it.
@@ -26,27 +24,7 @@ const options = [
 ];
 let dev: DevServer;
 
-beforeAll(async () => {
-  const [tools, manifest] = [join(store, 'npm-tools'), asset('tests/packaging/npm/tools.json')];
-  const verdaccio = join(tools, 'node_modules/.bin/verdaccio');
-  await once('npm-tools', verdaccio, [manifest], async () => {
-    mkdirSync(tools, { recursive: true });
-    copyFileSync(manifest, join(tools, 'package.json'));
-    await npm(tools, 'install', '--ignore-scripts');
-  });
-  // Without an uplink, no `@corral` package can come from anywhere else.
-  const config = {
-    storage: './storage',
-    packages: { '@corral/*': { access: '$all', publish: '$all' } },
-    web: { enable: false },
-    log: { type: 'stdout', level: 'warn' },
-  };
-  writeFileSync(join(registry, 'config.yaml'), JSON.stringify(config));
-  const child = start(verdaccio, ['--config', 'config.yaml', '--listen', host], { cwd: registry, stdio: 'ignore' });
-  await eventually(() => fetch(`http://${host}/-/ping`));
-  return () => stop(child);
-});
-
+beforeAll(() => startVerdaccio(registry, port, '@corral'));
 beforeAll(async () => {
   for (const name of packages)
     await npm(registry, 'publish', tarball(name), `--registry=http://${host}/`, '--provenance=false', ...options);
