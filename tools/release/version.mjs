@@ -10,6 +10,9 @@ const mentions = [
   ['docs/reference/openapi.json', '"version": "'],
   ['deploy/helm/corral/Chart.yaml', 'version: '],
   ['deploy/helm/corral/Chart.yaml', 'appVersion: '],
+  ['deploy/Dockerfile', 'corral:'],
+  ['docs/guide/operate/image.md', 'corral:'],
+  ['docs/guide/operate/image.zh-CN.md', 'corral:'],
 ];
 
 /** @param {Record<string, Record<string, string> | string>} manifest @param {string} version */
@@ -34,7 +37,7 @@ export function filesAt(root, version) {
   for (const [path, before] of mentions) {
     if (!read(path).includes(before + current))
       throw new Error(`${path} must have the version of package.json, ${current}`);
-    files.set(path, (files.get(path) ?? read(path)).replace(before + current, before + version));
+    files.set(path, (files.get(path) ?? read(path)).replaceAll(before + current, before + version));
   }
   const lock = { ...JSON.parse(read('package-lock.json')), version };
   for (const folder of Object.keys(lock.packages).filter((place) => !place.includes('node_modules'))) {

@@ -65,5 +65,7 @@ it('a start without the newest log, or with another directory for logs, is refus
   member.settings = { ...member.settings, dataLogDir: 'logs' };
   const logs = join(member.dir, 'logs', 'version-2');
   for (const name of readdirSync(logs)) rmSync(join(logs, name));
-  expect(await failedStart(member)).toMatch(/newest transaction log of this server is gone.*from 0x1 on/);
+  expect(await failedStart(member)).toMatch(
+    /newest transaction log of this server is gone.*may not be mounted.*from 0x1 on/,
+  );
 });

@@ -28,6 +28,6 @@ export async function withNameLookups(role: 'server' | 'command', main: () => Pr
   try {
     return await main();
   } finally {
-    pool.abandon();
+    await pool.abandon();
   }
 }

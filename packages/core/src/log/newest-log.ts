@@ -90,7 +90,8 @@ export function checkNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): voi
   if (expected === undefined || expected.zxid <= last) return;
   const standsIn = (log: NamedFile): boolean =>
     log.zxid === expected.zxid || (log.zxid > expected.zxid && files.size(`${logDir}/${log.name}`) > logHeaderBytes);
-  if (logFilesIn(files.list(logDir)).some(standsIn)) return;
+  const logs = logFilesIn(files.list(logDir));
+  if (logs.some(standsIn)) return;
   if (dir !== logDir && files.list(dir).includes(name)) {
     throw new RecoveryRefused({
       file: path,
@@ -99,11 +100,15 @@ export function checkNewestLog(files: Files, dirs: HistoryDirs, last: Zxid): voi
       advice: 'set dataLogDir as it was, or move the log files to the new directory',
     });
   }
+  const mayBeUnmounted = logs.length === 0 && logDir !== dirs.snapDir;
+  const gone = 'the newest transaction log of this server is gone';
   throw new RecoveryRefused({
     file: path,
     isDamage: true,
-    problem: 'the newest transaction log of this server is gone',
+    problem: mayBeUnmounted
+      ? `${gone}, and ${logDir} has no other, so the volume of dataLogDir may not be mounted`
+      : gone,
     lostFrom: expected.zxid,
-    advice: `put the file back, ${orRepair}`,
+    advice: `${mayBeUnmounted ? 'mount the volume that holds the logs' : 'put the file back'}, ${orRepair}`,
   });
 }

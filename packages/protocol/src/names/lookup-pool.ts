@@ -39,9 +39,10 @@ export class LookupPool {
     else this.#inSlot(name, done);
   }
 
-  /** Kills the child processes before this process exits. Their pending lookups never call back. */
-  abandon(): void {
+  /** Kills and reaps the child processes before this process exits. Their pending lookups never call back. */
+  async abandon(): Promise<void> {
     for (const child of this.#children) child.kill();
+    await Promise.all(this.#children.map(({ exited }) => exited));
   }
 
   #inSlot(name: string, done: NameCallback): void {

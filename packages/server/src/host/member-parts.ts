@@ -115,7 +115,7 @@ function reportSettingAside(logger: Logger, directory: string, facts: RefusalFac
       directory,
     },
     'THE HISTORY OF THIS SERVER IS DAMAGED. Its logs and snapshots are being moved to the named subdirectory; nothing ' +
-      'is deleted. The server cannot vote until it has synchronized with a leader. Check its disk',
+      'is deleted. The server cannot vote until it has synchronized with a leader. Check its disks and mounts',
   );
 }
 

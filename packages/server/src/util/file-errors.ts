@@ -1,5 +1,13 @@
 // Explains a failed operation on a file or directory in one sentence, with advice.
 
+/** Docker creates a missing host directory as root, and only the host can change that. */
+function ownerAdvice(): string {
+  const uid = process.getuid?.() ?? 0;
+  return uid === 0
+    ? ''
+    : ` (user ${uid}; for a directory that a container mounts, run chown -R ${uid} on it on the host)`;
+}
+
 /** Explains a file system error to the operator; undefined for an unexpected error code. */
 export function explainFileError({
   code,
@@ -12,7 +20,7 @@ export function explainFileError({
   switch (code) {
     case 'EACCES':
     case 'EPERM':
-      return `no permission: ${message}; give the user of this process access to ${name}`;
+      return `no permission: ${message}; give the user of this process access to ${name}${ownerAdvice()}`;
     case 'EROFS':
       return `${name} is on a file system that is mounted read-only; choose another dataDir or dataLogDir`;
     case 'ENOSPC':

@@ -1,7 +1,9 @@
 // The Dockerfile that `corral init` writes. deploy/Dockerfile is generated from it.
 
+import { version } from '../../lib/version.ts';
+
 export const dockerfile = `# Corral as an image. Build it in a clone of the repository:
-#   docker build -t corral -f deploy/Dockerfile .
+#   docker build -t corral:${version} -f deploy/Dockerfile .
 # The executable embeds the Node.js of this image.
 ARG NODE_IMAGE=docker.io/library/node:24-bookworm-slim
 FROM $NODE_IMAGE AS build

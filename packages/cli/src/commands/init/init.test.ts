@@ -174,7 +174,7 @@ withSh.each(['--no-member-tls', '--reconfig'])(
     for (const [, name, value] of (await text('docker', 'Dockerfile')).matchAll(/^ +(\w+)=(\S+)/gm)) env[name] = value;
     for (const { name, value } of container.env) env[name] = value;
     expect(loadConfig({ argv: container.command.slice(2), env, cwd: dir })).toMatchObject({
-      config: { serverId: 2, dataLogDir: join(dir, 'data') },
+      config: { serverId: 2, dataLogDir: join(dir, 'data'), quorumListenOnAllIps: true },
       ignored: [],
     });
   },

@@ -58,6 +58,8 @@ function configMap(plan: KubernetesPlan): string {
   const lines = [
     'dataDir=/data',
     ...timing,
+    '# DNS may still have the address of the previous pod.',
+    'quorumListenOnAllIPs=true',
     '# Probes and metrics come from outside of the pod.',
     'admin.serverAddress=0.0.0.0',
     `admin.serverPort=${adminPort}`,
