@@ -53,7 +53,11 @@ export const parts = {
   'npm-versions': { tier: 'full', paths: ['tests/packaging/npm-versions/'], reads: [installPage] },
   'npm-versions-git': { tier: 'full', paths: ['tests/packaging/npm-versions/git-url.'], reads: [installPage] },
   rehearsal: { tier: 'full', paths: ['tests/packaging/release/'] },
-  packages: { tier: 'full', paths: under('tests/packaging', 'executable/ debian/ image/') },
+  packages: {
+    tier: 'full',
+    paths: under('tests/packaging', 'executable/ debian/ image/'),
+    reads: ['docs/guide/operate/image.md'],
+  },
   'packages-data': { tier: 'full', paths: under('tests/packaging', 'backup/ migrate/') },
   guest: { tier: 'full', paths: ['tests/packaging/guest/'] },
   'guest-power': { tier: 'full', paths: ['tests/packaging/guest/power.'] },

@@ -10,6 +10,7 @@ const mentions = [
   ['docs/reference/openapi.json', '"version": "'],
   ['deploy/helm/corral/Chart.yaml', 'version: '],
   ['deploy/helm/corral/Chart.yaml', 'appVersion: '],
+  ['deploy/compose.yaml', 'corral:'],
   ['deploy/Dockerfile', 'corral:'],
   ['docs/guide/operate/image.md', 'corral:'],
   ['docs/guide/operate/image.zh-CN.md', 'corral:'],

@@ -34,3 +34,16 @@ it.each([[['/no/such/program']], [['false']], [undefined]])('answers without a c
   void ask('slow');
   expect(await ask('a')).toEqual(['local']);
 });
+
+it('has reaped its child when it is abandoned, so that an exit leaves no zombie', async () => {
+  const { ask, pool } = setUp();
+  pool.isIsolated = true;
+  pool.command = [
+    process.execPath,
+    '-e',
+    "process.on('message', (name) => process.send({ name, addresses: [process.pid] }))",
+  ];
+  const [pid] = await ask('a');
+  await pool.abandon();
+  expect(() => process.kill(Number(pid), 0)).toThrow('ESRCH');
+});

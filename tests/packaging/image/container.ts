@@ -5,8 +5,12 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { aptInstall } from '../../harness/install.ts';
 import { asset } from '../../harness/places.ts';
+import { freePort } from '../../harness/ports.ts';
 import { ended, run, start, stop } from '../../harness/process.ts';
+import { startUntil } from '../background.ts';
+import type { Background } from '../background.ts';
 import { scratch } from '../one-file/build.ts';
 
 /** The configuration of an image, in Docker's format. */
@@ -48,6 +52,7 @@ export class Engine {
   /** The files created in the root as mount points. */
   readonly places = new Set<string>();
   readonly #holders: ChildProcess[] = [];
+  readonly #forwarders: Background[] = [];
   readonly #containers: Container[] = [];
 
   constructor(root: string, config: ImageConfig) {
@@ -64,7 +69,7 @@ export class Engine {
     }
     const ip = (host: number, ...lines: string[]) =>
       run('nsenter', [this.netOf(host), 'ip', '-batch', '-'], { input: `${lines.join('\n')}\n` });
-    await ip(0, 'link add hub type bridge', 'link set hub up');
+    await ip(0, 'link add hub type bridge', 'link set hub up', 'addr add 10.78.0.254/24 dev hub');
     for (const host of hosts) {
       await ip(
         0,
@@ -78,6 +83,17 @@ export class Engine {
   /** The option of nsenter that enters the network of this host. */
   netOf(host: number): string {
     return `--net=/proc/${this.#holders[host].pid}/ns/net`;
+  }
+
+  /** Forwards a free port of 127.0.0.1 to a host, and returns it. As with Docker, callers arrive from the gateway. */
+  async publish(host: number, port: number): Promise<number> {
+    await aptInstall(['socat']);
+    const published = await freePort();
+    const listen = `TCP-LISTEN:${published},bind=127.0.0.1,fork,reuseaddr,backlog=64`;
+    const forward = `SYSTEM:nsenter ${this.netOf(0)} socat - $TARGET`;
+    const env = { ...process.env, TARGET: `TCP:10.78.0.${host}:${port}` };
+    this.#forwarders.push(await startUntil(['socat', '-d', '-d', listen, forward], [/listening on/], { env }));
+    return published;
   }
 
   /** The body of a page, as another host gets it. */
@@ -99,6 +115,7 @@ export class Engine {
 
   async down(): Promise<void> {
     await this.removeContainers();
+    await Promise.all(this.#forwarders.map(({ close }) => close()));
     await Promise.all(this.#holders.map((holder) => stop(holder)));
   }
 }

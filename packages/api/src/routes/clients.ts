@@ -93,8 +93,10 @@ export const clientRoutes = {
     query: z.strictObject(paging),
     response: list(z.object({ identities: z.array(identity), endsAt: time, isSelf: z.boolean() })).extend({
       tokens: z
-        .array(z.enum(['admin', 'one-time']))
-        .describe('The accepted tokens: `console.token`, and an unused one-time token of `corral dev`'),
+        .array(z.enum(['admin', 'one-time', 'link']))
+        .describe(
+          'The accepted tokens: `console.token`, an unused one-time token of `corral dev`, and that of `console.linkPort`',
+        ),
     }),
   },
 } as const satisfies RouteTable;

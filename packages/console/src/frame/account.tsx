@@ -21,7 +21,7 @@ export function Account() {
   if (me.value === undefined) return null;
   const { server, identities, loggedIn } = me.value;
   const names = identities
-    .filter(({ scheme, id }) => scheme !== 'ip' && id !== '')
+    .filter(({ scheme, id }) => scheme !== 'ip' && id !== '' && `${scheme}:${id}` !== 'token:link')
     .map(({ scheme, id }) => (scheme === 'token' ? t.administrator : id));
   return (
     <>

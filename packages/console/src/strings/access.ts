@@ -53,5 +53,6 @@ export const t = strings({
 
 export const tokens = strings({
   admin: ['This server accepts the token in console.token.', '本服务器接受 console.token 中的令牌。'],
+  link: ['This server accepts the link that it printed at its start.', '本服务器接受启动时打印的链接。'],
   'one-time': ['A one-time token has not been used yet.', '有一个一次性令牌尚未使用。'],
 });

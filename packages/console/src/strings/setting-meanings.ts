@@ -214,6 +214,8 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'console.users':
     '为指定身份单独设置权限级别：none、read、write 或 admin。例如：write sasl:alice; admin x509:CN=ops。',
   'console.token': '以 admin 级别登录的令牌，不能绕过 ACL。',
+  'console.linkPort':
+    '用于容器：管理端口映射到宿主机 127.0.0.1 上的哪个端口。每次启动都会打印一个带新令牌的链接，无需 TLS 即可打开控制台。ACL 和强制登录照常生效。',
   'console.members':
     '各成员的 AdminServer，例如 1=https://zk1:8080, 2=https://zk2:8080。API 通过它们查询会话记录，使用 HTTPS 时以 console.token 登录。',
   'console.mask': 'API 不显示也不搜索其数据的节点，例如 /secrets/**, *password*。不含斜杠的通配符匹配节点名。',

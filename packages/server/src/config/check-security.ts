@@ -178,7 +178,7 @@ function warnOfUnused({ values, sources, ignored }: Draft): void {
   for (const [name] of rows.filter(([, { key }]) => /^connection_throttle_(?!tokens)/.test(key)))
     unused(name, values.connectionTokens > 0, 'the throttle is off; set connection_throttle_tokens');
   const hasConsole = values.adminEnabled && values.consoleMode !== 'off';
-  for (const name of ['consoleUsers', 'consoleToken', 'consoleMask'] as const)
+  for (const name of ['consoleUsers', 'consoleToken', 'consoleLinkPort', 'consoleMask'] as const)
     unused(name, hasConsole, 'the console is off; see console.mode and admin.enableServer');
   unused('auditFile', values.auditEnabled, 'the audit log is off; set audit.enable=true');
 }

@@ -1,6 +1,6 @@
 // Settings of the HTTP API and the console: a part of the table in settings.ts.
 
-import { Secret, boolean, list, word } from './value-types.ts';
+import { Secret, boolean, integer, list, word } from './value-types.ts';
 import type { Kind } from './value-types.ts';
 import { property } from './setting.ts';
 
@@ -89,6 +89,14 @@ export const consoleSettings = {
     ),
     undefined,
     'A token that logs in with the level admin. It does not bypass ACLs.',
+  ),
+  consoleLinkPort: property(
+    'console.linkPort',
+    integer({ min: 1, max: 65535 }),
+    undefined,
+    "For a container: the port of the host's 127.0.0.1 at which the admin port is published. Each start prints a link " +
+      'with a new token, which opens the console there without TLS. ACLs and required logins still apply.',
+    { flag: '--console-link' },
   ),
   consoleMembers: property(
     'console.members',

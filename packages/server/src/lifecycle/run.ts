@@ -182,6 +182,8 @@ async function openAdmin(server: CorralServer, logger: Logger): Promise<void> {
     const { adminEnabled, consoleMode } = server.config;
     const where = adminEnabled && consoleMode !== 'off' && { console: `${urls[0]}/ui/`, consoleMode };
     if (urls.length > 0) logger.info({ urls, ...where }, 'admin server ready');
+    // Not a log record, which the log level could hide.
+    if (server.consoleLink !== undefined) process.stderr.write(`Open the console at ${server.consoleLink}\n`);
   } catch (error) {
     const reason = explainAdminError(error as Error, server.config);
     logger.error({ reason }, 'an HTTP port could not be opened; clients are served without it');

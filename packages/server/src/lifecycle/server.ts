@@ -272,6 +272,11 @@ export class CorralServer {
     return this.#api?.oneTimeToken();
   }
 
+  /** The console's address with its token, if `console.linkPort` is set. */
+  get consoleLink(): string | undefined {
+    return this.#api?.link;
+  }
+
   /** Replaces the tree with a snapshot and disconnects all clients. */
   async #restore(snapshot: AsyncIterable<Uint8Array>): Promise<number> {
     const began = performance.now();

@@ -3,6 +3,8 @@
 import type { Route } from '@corral/api';
 import type { FastifyInstance } from 'fastify';
 import type { AdminOptions } from '../admin/admin-server.ts';
+import { consolePath } from '../common/links.ts';
+import { hasAdminTls } from '../../config/check-security.ts';
 import type { ApiParts, Call, Handlers } from './context/call.ts';
 import { handlersOf } from './handlers/index.ts';
 import { MetricsHistory, readingOf } from '../../metrics/history.ts';
@@ -68,6 +70,14 @@ export class Api {
   /** A token that is good for one login with the level admin. */
   oneTimeToken(): string {
     return this.#callers.credentials.oneTimeToken();
+  }
+
+  /** The address that opens the console through a published port. Undefined without `console.linkPort`. */
+  get link(): string | undefined {
+    const { config } = this.#parts.facts;
+    const { linkToken } = this.#callers.credentials;
+    const scheme = hasAdminTls(config) ? 'https' : 'http';
+    return linkToken && `${scheme}://127.0.0.1:${config.consoleLinkPort}${consolePath}#token=${linkToken}`;
   }
 
   /** Closes the HTTP API's ZooKeeper sessions, instead of leaving them to expire. */

@@ -13,7 +13,7 @@ import type { EngineHost } from '../../../host/host.ts';
 import { identitiesOf } from '../../../security/x509.ts';
 import { channelOf } from './channel.ts';
 import type { Channel } from './channel.ts';
-import { CredentialCheck } from './credentials.ts';
+import { CredentialCheck, isLink, linkIdentity } from './credentials.ts';
 import { Logins } from './logins.ts';
 import type { Login } from './logins.ts';
 import { Policy, nameOf, noCapabilities } from './policy.ts';
@@ -48,7 +48,8 @@ interface CallerParts {
   readonly audit: ((event: AuditEvent) => void) | undefined;
 }
 
-export const isLoggedIn = ({ identities }: Authorized): boolean => identities.some(({ scheme }) => scheme !== 'ip');
+export const isLoggedIn = ({ identities }: Authorized): boolean =>
+  identities.some((one) => one.scheme !== 'ip' && !isLink(one));
 
 /** The error for a caller that lacks the capability a route or topic needs; otherwise undefined. */
 export function refusalFor(caller: Authorized, needs: Route['needs']): ProblemError | undefined {
@@ -64,15 +65,19 @@ export function refusalFor(caller: Authorized, needs: Route['needs']): ProblemEr
 const hashOf = (credentials: Credentials): string =>
   createHash('sha256').update(JSON.stringify(credentials)).digest('base64');
 
+const lacksLink = ({ needsLink }: Channel, identities: readonly Identity[]): boolean =>
+  needsLink && !identities.some(isLink);
+
 export class Callers {
   readonly credentials: CredentialCheck;
-  readonly logins = new Logins();
+  readonly logins: Logins;
   readonly #parts: CallerParts;
   readonly #policy: Policy;
 
   constructor(parts: CallerParts) {
     this.#parts = parts;
     this.#policy = new Policy(parts.facts.config);
+    this.logins = new Logins(parts.facts.config.consoleLinkPort);
     this.credentials = new CredentialCheck(parts.facts.config, parts.host);
   }
 
@@ -82,7 +87,8 @@ export class Callers {
   identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
     const channel = channelOf(request, this.#parts.facts.config);
     const { authorization } = request.headers;
-    const login = this.logins.of(request);
+    const found = this.logins.of(request);
+    const login = lacksLink(channel, found?.identities ?? []) ? undefined : found;
     const withoutHeader = this.#callerOf(channel, login?.identities ?? [], login);
     if (authorization === undefined) return withoutHeader;
     if (zooKeeperSchemes.test(authorization)) return this.#byHeader(channel, authorization, false);
@@ -124,6 +130,10 @@ export class Callers {
   }
 
   #authenticate(caller: Caller, credentials: Credentials, mayBeForProxy = false): readonly Identity[] {
+    // This token is too long to guess, so it is not throttled. Without it, no password is even checked.
+    if (this.credentials.provesLink(credentials)) return [linkIdentity];
+    if (lacksLink(caller, caller.identities))
+      throw new ProblemError('AuthFailed', 'open the link that this server printed at its last start; see docker logs');
     const { guesses } = this.#parts.facts;
     // Count failed proxy tokens separately: a proxy may send a new one per request, which must not lock the login form.
     const scheme = mayBeForProxy && credentials.scheme === 'token' ? 'proxy-token' : credentials.scheme;
@@ -153,7 +163,7 @@ export class Callers {
 
   #callerOf(channel: Channel, authenticated: readonly Identity[], login?: Login, isScript = false): Caller {
     const { facts, host } = this.#parts;
-    const { address, isLocal, isSecure, subject } = channel;
+    const { address, isLocal, isSecure, needsLink, subject } = channel;
     const identities = [
       ...(address === '' ? [] : [{ scheme: 'ip', id: address }]),
       ...identitiesOf(subject, facts.config.x509SuperUser),
@@ -172,6 +182,6 @@ export class Callers {
         .filter((one) => this.#policy.knows(host.engine.inspect(), one))
         .map(nameOf)
         .at(0);
-    return { address, isLocal, isSecure, subject, identities, names, login, can, isAdministrator, account };
+    return { address, isLocal, isSecure, needsLink, subject, identities, names, login, can, isAdministrator, account };
   }
 }

@@ -12,6 +12,10 @@ import { saslIdentities } from '../../../status/authorization.ts';
 /** Identity scheme of token logins. It grants API capabilities and appears in the audit log, but matches no ACL. */
 export const tokenScheme = 'token';
 
+/** Proved by the token of `console.linkPort`. It stands in for being local, and has no level of its own. */
+export const linkIdentity: Identity = { scheme: tokenScheme, id: 'link' };
+export const isLink = ({ scheme, id }: Identity): boolean => scheme === linkIdentity.scheme && id === linkIdentity.id;
+
 /**
  * Appends a colon to token identities. For an unknown scheme the core shows only the text before a colon, because the
  * rest may be a password.
@@ -21,7 +25,12 @@ export const forPipeline = (identity: Identity): Identity =>
 
 export const newSecret = (): string => randomBytes(24).toString('base64url');
 
+const matches = (token: string | undefined, given: string): boolean =>
+  token !== undefined && sameSecret(encodeText(token), encodeText(given));
+
 export class CredentialCheck {
+  /** Valid until the server stops. Undefined without `console.linkPort`. */
+  readonly linkToken: string | undefined;
   readonly #config: Config;
   readonly #host: EngineHost;
   #oneTimeToken: string | undefined;
@@ -29,17 +38,26 @@ export class CredentialCheck {
   constructor(config: Config, host: EngineHost) {
     this.#config = config;
     this.#host = host;
+    this.linkToken = config.consoleLinkPort === undefined ? undefined : newSecret();
   }
 
   /** The kinds of login token that are currently valid. */
-  get tokenKinds(): ('admin' | 'one-time')[] {
-    const tokens = [['admin', this.#config.consoleToken] as const, ['one-time', this.#oneTimeToken] as const];
+  get tokenKinds(): ('admin' | 'one-time' | 'link')[] {
+    const tokens = [
+      ['admin', this.#config.consoleToken],
+      ['one-time', this.#oneTimeToken],
+      ['link', this.linkToken],
+    ] as const;
     return tokens.filter(([, token]) => token !== undefined).map(([kind]) => kind);
   }
 
   /** Creates a token for a single login, and invalidates the previous one. */
   oneTimeToken(): string {
     return (this.#oneTimeToken = newSecret());
+  }
+
+  provesLink(credentials: Credentials): boolean {
+    return credentials.scheme === 'token' && matches(this.linkToken, credentials.token);
   }
 
   /** Returns the identities that the credentials prove, or undefined. Any digest password yields an identity. */
@@ -52,10 +70,8 @@ export class CredentialCheck {
   }
 
   #token(given: string): readonly Identity[] | undefined {
-    const is = (token: string | undefined): boolean =>
-      token !== undefined && sameSecret(encodeText(token), encodeText(given));
-    if (is(this.#config.consoleToken?.reveal())) return [{ scheme: tokenScheme, id: 'admin' }];
-    if (!is(this.#oneTimeToken)) return undefined;
+    if (matches(this.#config.consoleToken?.reveal(), given)) return [{ scheme: tokenScheme, id: 'admin' }];
+    if (!matches(this.#oneTimeToken, given)) return undefined;
     this.#oneTimeToken = undefined;
     return [{ scheme: tokenScheme, id: 'one-time' }];
   }

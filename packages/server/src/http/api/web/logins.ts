@@ -22,15 +22,18 @@ export interface Login {
   readonly endsAt: number;
 }
 
-/** The cookie name includes the port: browsers share cookies across ports, and members may share a host. */
-const cookieName = ({ socket }: FastifyRequest): string => `corral_${socket.localPort ?? 0}`;
-
 export class Logins {
   readonly #byId = new Map<string, Login>();
+  readonly #publishedPort: number | undefined;
+
+  /** `publishedPort` is the port that browsers see, if a container's differs from it. */
+  constructor(publishedPort?: number) {
+    this.#publishedPort = publishedPort;
+  }
 
   /** The login whose cookie and CSRF token the request carries. */
   of(request: FastifyRequest): Login | undefined {
-    const id = new RegExp(`(?:^|; *)${cookieName(request)}=([\\w-]+)`).exec(request.headers.cookie ?? '')?.[1];
+    const id = new RegExp(`(?:^|; *)${this.#cookieName(request)}=([\\w-]+)`).exec(request.headers.cookie ?? '')?.[1];
     const login = this.#byId.get(id ?? '');
     if (login === undefined || !this.isAlive(login)) return undefined;
     const token = request.headers['x-csrf-token'] ?? (request.query as Record<string, string>)[csrfParameter];
@@ -53,7 +56,7 @@ export class Logins {
     const holder = identities.map(nameOf).join();
     const login = { id: newSecret(), identities, holder, csrfToken, endsAt: Date.now() + lifeMs };
     this.#byId.set(login.id, login);
-    setCookie(reply, login.id, isSecure ? '; Secure' : '');
+    this.#setCookie(reply, login.id, isSecure ? '; Secure' : '');
     return login;
   }
 
@@ -68,11 +71,16 @@ export class Logins {
 
   end(login: Login, reply: FastifyReply): void {
     this.#byId.delete(login.id);
-    setCookie(reply, '', '; Max-Age=0');
+    this.#setCookie(reply, '', '; Max-Age=0');
   }
-}
 
-/** Sets the login cookie. Without Path, it applies to the login route's directory, with any proxy prefix. */
-function setCookie(reply: FastifyReply, value: string, more: string): void {
-  reply.header('set-cookie', `${cookieName(reply.request)}=${value}; HttpOnly; SameSite=Strict${more}`);
+  /** The name includes the port: browsers share cookies across ports, and members may share a host. */
+  #cookieName({ socket }: FastifyRequest): string {
+    return `corral_${this.#publishedPort ?? socket.localPort ?? 0}`;
+  }
+
+  /** Sets the login cookie. Without Path, it applies to the login route's directory, with any proxy prefix. */
+  #setCookie(reply: FastifyReply, value: string, more: string): void {
+    reply.header('set-cookie', `${this.#cookieName(reply.request)}=${value}; HttpOnly; SameSite=Strict${more}`);
+  }
 }

@@ -7,7 +7,7 @@ import { isAdministrator, isAdmitted } from '../../../status/authorization.ts';
 import type { Config } from '../../../config/load.ts';
 import { consoleLevels, parseConsoleUsers } from '../../../config/settings-console.ts';
 import type { ConsoleLevel } from '../../../config/settings-console.ts';
-import { tokenScheme } from './credentials.ts';
+import { isLink, tokenScheme } from './credentials.ts';
 
 export type Capabilities = Readonly<Record<Capability, boolean>>;
 
@@ -21,6 +21,10 @@ export interface Applicant {
 }
 
 export const nameOf = ({ scheme, id }: Identity): string => `${scheme}:${id}`;
+
+/** The holder of the link counts as local, but only after any login that the server requires of its clients. */
+const countsAsLocal = (view: EngineView, { identities, isLocal }: Applicant): boolean =>
+  isLocal || (identities.some(isLink) && isAdmitted(view, identities));
 
 export class Policy {
   readonly #mode: ConsoleLevel;
@@ -43,7 +47,8 @@ export class Policy {
   }
 
   capabilitiesOf(view: EngineView, applicant: Applicant): Capabilities {
-    const { identities, isLocal, isScript } = applicant;
+    const { identities, isScript } = applicant;
+    const isLocal = countsAsLocal(view, applicant);
     const rank = this.#rankOf(identities);
     const has = (level: ConsoleLevel): boolean => rank >= consoleLevels.indexOf(level);
     if (!has('read') || !(isLocal || identities.some((one) => this.knows(view, one)))) return noCapabilities;
@@ -53,19 +58,21 @@ export class Policy {
       read,
       write: read && has('write'),
       inspect: isTrusted || (isLocal && !view.state.access.isEnabled),
-      administer: isTrusted && (has('write') || isScript),
+      administer: isTrusted && (has('write') || (isScript && !identities.some(isLink))),
     };
   }
 
   /** A caller is an administrator if it has the console level `admin`, or may run the protected admin commands. */
-  trusts(view: EngineView, { identities, isLocal }: Applicant): boolean {
+  trusts(view: EngineView, applicant: Applicant): boolean {
+    const { identities } = applicant;
+    const isLocal = countsAsLocal(view, applicant);
     return consoleLevels[this.#rankOf(identities)] === 'admin' || isAdministrator(view, identities, isLocal);
   }
 
   /** Index in `consoleLevels` of the identities' highest level in `console.users`, or else of `console.mode`. */
   #rankOf(identities: readonly Identity[]): number {
     const own = identities.flatMap((one) =>
-      one.scheme === tokenScheme ? 'admin' : (this.#users.get(nameOf(one)) ?? []),
+      one.scheme === tokenScheme && !isLink(one) ? 'admin' : (this.#users.get(nameOf(one)) ?? []),
     );
     return Math.max(...(own.length > 0 ? own : [this.#mode]).map((level) => consoleLevels.indexOf(level)));
   }
