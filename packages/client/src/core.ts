@@ -18,7 +18,8 @@ export type {
 } from './connection/lifecycle.ts';
 export type { ReadOptions } from './operations/consistency.ts';
 export type { WatchOption } from './operations/reads.ts';
-export type { CallOptions, ConnectionStats } from './connection/connection.ts';
+export type { CallOptions } from './connection/call-options.ts';
+export type { ConnectionStats } from './connection/connection.ts';
 export type { ClientState } from './session/session-events.ts';
 export type { SessionState } from './session/handshake.ts';
 

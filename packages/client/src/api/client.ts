@@ -3,7 +3,8 @@
 import { amended } from '../lib/util.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Codec } from '../data/codec.ts';
-import type { CallOptions, Connection, ConnectionStats } from '../connection/connection.ts';
+import type { CallOptions, CallPolicy } from '../connection/call-options.ts';
+import type { Connection, ConnectionStats } from '../connection/connection.ts';
 import { createNode } from '../operations/create.ts';
 import type { ParentOptions } from '../operations/create.ts';
 import { getConfig, reconfig } from '../operations/reconfig.ts';
@@ -65,6 +66,7 @@ export interface ScopeOptions {
 /** Scope options with the default timeout filled in. */
 export interface Defaults extends ScopeOptions {
   readonly callTimeout: number;
+  readonly policy?: CallPolicy | undefined;
 }
 
 /**
@@ -206,7 +208,12 @@ export class Client implements AsyncDisposable {
   scope(path: string, options: ScopeOptions = {}): Client {
     checkMethod('scope', options);
     const { callTimeout = this.#defaults.callTimeout, idempotent = this.#defaults.idempotent } = options;
-    return new Client(this.#shared, this.#view.root.below(path), { callTimeout, idempotent });
+    return new Client(this.#shared, this.#view.root.below(path), { ...this.#defaults, callTimeout, idempotent });
+  }
+
+  /** @internal A scope for recipes. */
+  withPolicy(policy: CallPolicy): Client {
+    return new Client(this.#shared, this.#view.root, { ...this.#defaults, policy });
   }
 
   /**
@@ -223,7 +230,9 @@ export class Client implements AsyncDisposable {
   }
 
   #timed<O extends CallOptions>(options: O): O {
-    return options.timeout === undefined ? amended(options, { timeout: this.#defaults.callTimeout }) : options;
+    const { callTimeout, policy } = this.#defaults;
+    const timed = options.timeout === undefined ? amended(options, { timeout: callTimeout }) : options;
+    return policy === undefined ? timed : amended(policy, timed);
   }
 
   #repeated<O extends RepeatOptions>(options: O): O {
@@ -359,7 +368,8 @@ export class Client implements AsyncDisposable {
   /**
    * Reads a value, passes it to `change` and writes the result. When another client wrote in between, it starts over with
    * the new value, so `change` may run several times.
-   * @throws BadVersionError when every attempt conflicted with another write
+   * @throws BadVersionError when every attempt conflicted with another write. If it is `ambiguous`, a reply was lost and
+   * the node has changed, by this call or by another.
    * @example
    * await zk.update('/settings', json<{ limit: number }>(), (settings) => ({ ...settings, limit: 10 }));
    */
@@ -453,7 +463,7 @@ export class Client implements AsyncDisposable {
     options: WatchStreamOptions & { readonly recursive?: boolean; readonly signal?: AbortSignal | undefined } = {},
   ): WatchStream {
     checkMethod('watch', options);
-    return openWatchStream(this.#view, this.#shared.lifecycle.emitter, path, options);
+    return openWatchStream(this.#view, this.#shared.lifecycle.emitter, path, options, this.#defaults.policy);
   }
 
   /**

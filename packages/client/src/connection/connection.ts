@@ -9,7 +9,7 @@ import { checkLimit } from '../lib/check-options.ts';
 import type { Clock } from '../lib/clock.ts';
 import { withCallersStack } from '../lib/errors.ts';
 import type { AttemptFailure } from '../lib/errors.ts';
-import { deferred, guarded } from '../lib/util.ts';
+import { deferred, guarded, amended } from '../lib/util.ts';
 import type { Deferred } from '../lib/util.ts';
 import { withPendingStep } from '../sasl/mechanism.ts';
 import type { SaslExchange, SaslMechanism } from '../sasl/mechanism.ts';
@@ -24,34 +24,10 @@ import { HostRound } from '../transport/hosts.ts';
 import type { HostSource } from '../transport/hosts.ts';
 import { isWritable } from '../transport/read-only-probe.ts';
 import type { Link, Target, Transport } from '../transport/transport.ts';
+import type { SubmitOptions } from './call-options.ts';
 import { Inbox } from './inbox.ts';
+import { retried } from './retries.ts';
 import { ConnectionTimer } from './timer.ts';
-
-/** Options of every request. */
-export interface CallOptions {
-  /** Signal that cancels the call, and removes the watch that it set. */
-  readonly signal?: AbortSignal | undefined;
-  /**
-   * Milliseconds to wait for the reply; `Infinity` disables the limit.
-   * @default the `callTimeout` of the client or scope
-   */
-  readonly timeout?: number | undefined;
-  /**
-   * Id of the session that the call must run in, or `false` for any. When that session has expired, the call fails with
-   * `SessionExpired` instead of running in the next one.
-   * @default the current session for writes, any session for reads
-   */
-  readonly pin?: false | bigint | undefined;
-}
-
-/** Further options for operations that consist of several calls. */
-export interface SubmitOptions extends CallOptions {
-  /** Pins the call to one session, by the number that `generationOf` returns. Takes precedence over `pin`. */
-  readonly generation?: number | null | undefined;
-  readonly alwaysQueue?: boolean | undefined;
-  /** Timeout of the whole operation, for error messages, when `timeout` is only the remaining time. */
-  readonly totalTimeout?: number | undefined;
-}
 
 /** A session number that no session has, so a call pinned to it fails with SessionExpired. */
 const noGeneration = -1;
@@ -157,7 +133,14 @@ export class Connection {
   }
 
   /** Sends a call and waits for its reply, its timeout or an abort. */
-  async submit<T>(spec: CallSpec<T>, options: SubmitOptions): Promise<T> {
+  submit<T>(spec: CallSpec<T>, options: SubmitOptions): Promise<T> {
+    if (options.retry === undefined) return this.#traced(spec, options);
+    // A retried write stays in the session of its first attempt.
+    const pinned = spec.repeatable ? options : amended(options, { generation: this.generationOf(options) });
+    return retried(() => this.#traced(spec, pinned), options.retry, this.#clock, options);
+  }
+
+  async #traced<T>(spec: CallSpec<T>, options: SubmitOptions): Promise<T> {
     const { op, path } = spec;
     const trace: RequestTrace = { op, path, session: this.machine.session?.id ?? null };
     try {

@@ -8,7 +8,8 @@ import { ConnectError, ZkError, makeError } from '../lib/errors.ts';
 import { EventQueue } from '../lib/event-queue.ts';
 import { guarded } from '../lib/util.ts';
 import type { ClientState } from '../session/session-events.ts';
-import type { CallOptions, Connection, ConnectionListeners } from './connection.ts';
+import type { CallOptions } from './call-options.ts';
+import type { Connection, ConnectionListeners } from './connection.ts';
 
 /** A new session. The ephemeral nodes of the old one are gone, or will be. */
 export interface SessionChange {

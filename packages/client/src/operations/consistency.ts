@@ -2,7 +2,7 @@
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
-import type { CallOptions } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
 import type { View } from './view.ts';
 
 /** Options of a read. */

@@ -3,7 +3,7 @@
 // large for one request are created beforehand, in batches.
 
 import { encodeText, parentPath } from '@corral/protocol';
-import type { SubmitOptions } from '../connection/connection.ts';
+import type { SubmitOptions } from '../connection/call-options.ts';
 import type { Acl, AclName, Created, DataInput } from '../data/results.ts';
 import { Root } from '../data/chroot.ts';
 import { makeError, MultiError, ZkError } from '../lib/errors.ts';

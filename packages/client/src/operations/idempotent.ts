@@ -3,7 +3,7 @@
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
-import type { CallOptions } from '../connection/connection.ts';
+import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
 import { sameBytes, toBytes, toStat } from '../data/results.ts';
 import type { DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
@@ -23,14 +23,14 @@ export interface RepeatOptions {
    */
   readonly idempotent?: boolean | undefined;
 }
-type WriteOptions = VersionOptions & RepeatOptions & CallOptions;
+type WriteOptions = VersionOptions & RepeatOptions & SubmitOptions;
 
 export async function setData(view: View, path: string, data: DataInput, options: WriteOptions): Promise<Stat> {
   const request = setRequest(view.root, path, data, options);
   const call = makeCall('setData', { request, path, map: ({ stat }) => toStat(stat) });
   if (options.idempotent !== true) return await view.connection.submit(call, options);
   const wasOurs = async (error: unknown, limit: () => CallOptions): Promise<Stat | null> => {
-    if (!ZkError.is(error, 'BadVersion')) return null;
+    if (options.needsProof === true || !ZkError.is(error, 'BadVersion')) return null;
     const { data: found, stat } = await view.connection.submit(readCall(request.path, path), {
       ...limit(),
       alwaysQueue: true,
@@ -69,7 +69,7 @@ export async function repeated<T>(
   let lossError: ZkError | null = null;
   for (;;) {
     try {
-      return await view.connection.submit(call, amended(limit(), { alwaysQueue: lossError !== null }));
+      return await view.connection.submit(call, lossError === null ? limit() : amended(limit(), { alwaysQueue: true }));
     } catch (error) {
       if (isAmbiguousLoss(error)) lossError = error;
       else if (lossError === null) throw error;

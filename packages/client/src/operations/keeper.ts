@@ -3,7 +3,8 @@
 
 import { keeper } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
-import type { CallOptions, Connection } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
+import type { Connection } from '../connection/connection.ts';
 import { present, toData, toNames } from '../data/results.ts';
 import type { Data } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';

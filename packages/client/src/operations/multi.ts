@@ -4,7 +4,7 @@ import { JuteWriter, errorCodes, errorName, ops, opcodes, records } from '@corra
 import type { OpName, OpRequest, OpRow, JuteReader } from '@corral/protocol';
 import { encodeFrame, encodedCall } from '../calls/call.ts';
 import type { Answer, CallSpec, EncodedReply } from '../calls/call.ts';
-import type { CallOptions, SubmitOptions } from '../connection/connection.ts';
+import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
 import { toData, toNames, toStat } from '../data/results.ts';
 import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts';
 import type { Root } from '../data/chroot.ts';

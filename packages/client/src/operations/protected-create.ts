@@ -6,11 +6,12 @@
 
 import { baseName, parentPath } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
-import type { SubmitOptions } from '../connection/connection.ts';
+import type { SubmitOptions } from '../connection/call-options.ts';
 import { toNames, toStat } from '../data/results.ts';
 import type { Created, DataInput, Stat } from '../data/results.ts';
 import { makeError, ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
+import { exponentialBackoff } from '../session/backoff.ts';
 import { isAmbiguousLoss, stillAmbiguous } from './ambiguous-write.ts';
 import { createNode } from './create.ts';
 import type { ParentOptions } from './create.ts';
@@ -118,12 +119,12 @@ const unlessMissing =
   };
 
 /**
- * Deletes the marked node, retrying after connection loss. Not pinned to a session: the client may consider the session
+ * Deletes the marked node, retrying transient errors. Not pinned to a session: the client may consider the session
  * expired while the servers still keep its ephemeral nodes.
  */
 async function removeMarked(view: View, attempt: Attempt): Promise<void> {
   const options = { generation: null, alwaysQueue: true };
-  for (;;) {
+  for (let round = 0; ; round++) {
     try {
       const found = await find(view, attempt, options);
       if (found === null) return;
@@ -134,7 +135,10 @@ async function removeMarked(view: View, attempt: Attempt): Promise<void> {
       );
     } catch (error) {
       if (!ZkError.is(error)) throw error;
-      if (!isAmbiguousLoss(error)) return;
+      if (!error.retryable) return;
+      if (isAmbiguousLoss(error)) continue;
+      const delay = exponentialBackoff(round, () => view.clock.random())!;
+      await new Promise<void>((resolve) => view.clock.after(delay, resolve, 'released'));
     }
   }
 }

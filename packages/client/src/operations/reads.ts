@@ -5,7 +5,7 @@ import type { JuteReader } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
 import type { OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
-import type { CallOptions } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
 import type { Codec } from '../data/codec.ts';
 import { readNames } from '../data/names.ts';
 import { fromWireAcl, toData, toNames, toStat } from '../data/results.ts';

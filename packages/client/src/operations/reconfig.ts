@@ -2,7 +2,7 @@
 
 import { systemPaths } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
-import type { CallOptions } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
 import { toStat, toText } from '../data/results.ts';
 import type { Stat } from '../data/results.ts';
 import { Root } from '../data/chroot.ts';

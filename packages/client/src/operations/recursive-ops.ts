@@ -1,7 +1,7 @@
 // Operations that take several requests: put, ensurePath, deleteTree and childrenWithData. Each step can be retried,
 // so they tolerate connection loss and concurrent writes.
 
-import type { CallOptions } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
 import type { Acl, AclName, Data, DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { isAmbiguousLoss } from './ambiguous-write.ts';

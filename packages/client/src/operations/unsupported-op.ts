@@ -2,7 +2,7 @@
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
-import type { SubmitOptions } from '../connection/connection.ts';
+import type { SubmitOptions } from '../connection/call-options.ts';
 import { ZkError } from '../lib/errors.ts';
 
 /** True if the error means that the server does not support the operation, or one of the operations of a multi. */

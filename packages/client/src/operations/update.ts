@@ -1,10 +1,11 @@
 // Optimistic read-modify-write of a node, retried when another client wrote in between.
 
-import type { CallOptions } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
 import type { Codec } from '../data/codec.ts';
 import type { Data, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { setData } from './idempotent.ts';
+import type { RepeatOptions } from './idempotent.ts';
 import { getValue } from './reads.ts';
 import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
@@ -25,15 +26,17 @@ export async function update<T>(
   path: string,
   codec: Codec<T>,
   change: (value: T, stat: Stat) => T | Promise<T>,
-  options: UpdateOptions,
+  options: UpdateOptions & RepeatOptions,
 ): Promise<Data<T>> {
   const limit = sharedTimeout(options, view.clock);
   const attempts = options.attempts ?? defaultAttempts;
+  // The version makes it safe to send a write again. But competing changes, such as increments, write equal bytes.
+  const needsProof = options.idempotent !== true;
   for (let attempt = 1; ; attempt++) {
     const { data: before, stat } = await getValue(view, path, codec, limit());
     const data = await change(before, stat);
     try {
-      const written = { version: stat.version, idempotent: true };
+      const written = { version: stat.version, idempotent: true, needsProof };
       return { data, hasData: true, stat: await setData(view, path, codec.encode(data), { ...limit(), ...written }) };
     } catch (error) {
       // Retry only if the write definitely failed; otherwise the change could be applied twice.

@@ -1,6 +1,7 @@
 // The context of an operation: the connection, which all scopes share, and the root path of this scope.
 
-import type { Connection, SubmitOptions } from '../connection/connection.ts';
+import type { SubmitOptions } from '../connection/call-options.ts';
+import type { Connection } from '../connection/connection.ts';
 import type { Background } from '../connection/lifecycle.ts';
 import type { Root } from '../data/chroot.ts';
 import type { Clock } from '../lib/clock.ts';

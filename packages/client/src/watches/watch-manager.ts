@@ -3,7 +3,8 @@
 import { addWatchModes, watcherTypes } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { OneShotKind, PersistentKind, WatchListener, Watcher } from '../calls/watch-registry.ts';
-import type { CallOptions, Connection } from '../connection/connection.ts';
+import type { CallOptions } from '../connection/call-options.ts';
+import type { Connection } from '../connection/connection.ts';
 import type { Root } from '../data/chroot.ts';
 import { onAbort } from '../lib/abort.ts';
 import { ZkError } from '../lib/errors.ts';

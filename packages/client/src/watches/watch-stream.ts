@@ -2,6 +2,7 @@
 // an overflow becomes one `reset`.
 
 import type { WatchEvent, WatchEventType, WatchListener } from '../calls/watch-registry.ts';
+import type { CallPolicy } from '../connection/call-options.ts';
 import type { Emitter } from '../connection/lifecycle.ts';
 import type { Root } from '../data/chroot.ts';
 import { onAbort } from '../lib/abort.ts';
@@ -107,6 +108,7 @@ export function openWatchStream(
   emitter: Emitter,
   path: string,
   options: WatchStreamOptions & { readonly recursive?: boolean; readonly signal?: AbortSignal | undefined },
+  policy?: CallPolicy,
 ): WatchStream {
   const kind = options.recursive === true ? 'persistentRecursive' : 'persistent';
   let remove: (() => void) | null = null;
@@ -117,7 +119,7 @@ export function openWatchStream(
     try {
       remove = await view.watchManager.addPersistent(
         { root: view.root, path, kind, listener },
-        { signal: options.signal },
+        { ...policy, signal: options.signal },
       );
       if (stopped) remove();
     } catch (error) {

@@ -5,7 +5,7 @@ import type { Client } from '@corral/client/core';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { retry } from '../kernel/retry.ts';
-import { withoutTimeout } from '../kernel/timeouts.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { Waiter } from '../kernel/waiter.ts';
 
 /** A barrier that holds processes back, see `barrier`. */
@@ -18,7 +18,7 @@ export class Barrier {
   /** @internal */
   constructor(zk: Client, path: string, options: AclOption = {}) {
     checkRecipe('a barrier', { zk, path, options }, aclChecks);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#options = options;
   }

@@ -9,7 +9,7 @@
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
-import { LostError, isAmbiguous } from '../kernel/errors.ts';
+import { LostError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
 import { checkRecipe, contenderChecks, signalOf } from '../kernel/options.ts';
@@ -19,8 +19,10 @@ import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join, nameOf, parentOf } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { inOrder } from '../kernel/sequence.ts';
-import { withOutageTimeout, withoutTimeout } from '../kernel/timeouts.ts';
+import { withOutageTimeout } from '../kernel/timeouts.ts';
+import { isAmbiguous, wasNotApplied } from '../kernel/transient.ts';
 import type { LineOptions } from '../kernel/wait-queue.ts';
 import { Waiter, abortable } from '../kernel/waiter.ts';
 
@@ -91,7 +93,7 @@ export class DoubleBarrier {
   /** @internal */
   constructor(zk: Client, path: string, options: DoubleBarrierOptions) {
     checkRecipe('a double barrier', { zk, path, options }, known, ['parties']);
-    this.#caller = zk;
+    this.#caller = withRetries(zk);
     this.#zk = withoutTimeout(zk);
     this.path = path;
     this.#options = options;
@@ -162,7 +164,7 @@ export class DoubleBarrier {
         } else if (isAmbiguous(error)) {
           const found = await this.#findOwn(round, id, before ?? this.#zk.session?.id ?? null, signal);
           if (found !== null) return found;
-        } else if (!ZkError.is(error, 'SessionExpired')) throw error;
+        } else if (!wasNotApplied(error)) throw error;
       }
     }
   }

@@ -4,15 +4,17 @@ import { MultiError, ZkError, decodeData, kinds } from '@corral/client/core';
 import type { Client, Codec, Data } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
 import { Backoff } from '../kernel/backoff.ts';
-import { isAmbiguous, toError } from '../kernel/errors.ts';
+import { toError } from '../kernel/errors.ts';
 import { checkRecipe, checked, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { report } from '../kernel/report.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
-import { withoutTimeout, endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
+import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
+import { isAmbiguous } from '../kernel/transient.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 
@@ -50,7 +52,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
 
   /** @internal */
   constructor(zk: Client, parts: P, options: ConfigSetOptions) {
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.#parts = parts;
     this.#options = options;
     this.#names = Object.keys(parts);
@@ -74,7 +76,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
     const { signal } = checked('update', options, runChecks);
     const backoff = new Backoff(this.#zk);
     for (;;) {
-      const read = await this.#read(signal);
+      const read = await this.#read(this.#zk, signal);
       const before = await this.#decode(read);
       const changed = await runCallback(this.#zk, this.#paths, options, () => change(before));
       const tx = this.#zk.multi();
@@ -138,7 +140,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
   async #refresh(signal: AbortSignal): Promise<void> {
     let read: readonly Data[];
     try {
-      read = await this.#read(signal, Infinity);
+      read = await this.#read(withoutTimeout(this.#zk), signal);
     } catch (error) {
       // A node was deleted after its watch was set, so another read is already due.
       if (ZkError.is(error, 'NoNode')) return;
@@ -156,10 +158,10 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
     }
   }
 
-  async #read(signal?: AbortSignal, timeout?: number): Promise<readonly Data[]> {
-    const reads = this.#zk.multiRead();
+  async #read(zk: Client, signal?: AbortSignal): Promise<readonly Data[]> {
+    const reads = zk.multiRead();
     for (const name of this.#names) reads.get(this.#parts[name].path);
-    const settled = (await reads.commit({ signal, timeout })) as unknown as readonly (
+    const settled = (await reads.commit({ signal })) as unknown as readonly (
       | { readonly ok: true; readonly value: Data }
       | { readonly ok: false; readonly error: ZkError }
     )[];

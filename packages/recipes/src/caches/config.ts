@@ -4,15 +4,17 @@ import { ZkError, decodeData, kinds } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
 import { Backoff } from '../kernel/backoff.ts';
-import { isAmbiguous, toError } from '../kernel/errors.ts';
+import { toError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { report } from '../kernel/report.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
-import { withoutTimeout, endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
+import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
+import { isAmbiguous, isTransient } from '../kernel/transient.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 
@@ -50,7 +52,7 @@ export class Config<T> implements AsyncDisposable {
 
   /** @internal */
   constructor(zk: Client, path: string, codec: Codec<T>, options: ConfigOptions<T>) {
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#codec = codec;
     this.#options = options;
@@ -142,7 +144,7 @@ export class Config<T> implements AsyncDisposable {
       const parents = { parents: 'container', parentsAcl: acl } as const;
       await zk.create(this.path, this.#codec.encode(seed), { acl, ...parents, signal });
     } catch (error) {
-      if (!ZkError.is(error, 'NodeExists') && !isAmbiguous(error)) throw error;
+      if (!ZkError.is(error, 'NodeExists') && !isTransient(error)) throw error;
     }
     return false;
   }

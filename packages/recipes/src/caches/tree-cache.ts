@@ -9,7 +9,8 @@ import { checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { join, nameOf, parentOf } from '../kernel/paths.ts';
 import { warnStopped } from '../kernel/report.ts';
-import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
+import { withoutTimeout } from '../kernel/scopes.ts';
+import { endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { Notifier, Waiter, abortable } from '../kernel/waiter.ts';
 
@@ -170,7 +171,7 @@ export class TreeCache implements AsyncDisposable {
   #finish(error: Error | null, settle: (error: Error | null) => void): void {
     const failure = this.#stop.signal.aborted ? null : error;
     if (failure !== null) this.#isFresh = false;
-    if (failure !== null && this.#wasReady && !this.#notifier.hasListeners) warnStopped(this.path, failure);
+    if (failure !== null && this.#wasReady) warnStopped(this.path, failure);
     settle(failure ?? new Error(`the cache of ${this.path} is closed`));
     this.#notifier.finish(failure);
   }

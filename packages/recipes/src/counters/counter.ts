@@ -8,12 +8,14 @@ import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
 import { releasing } from '../kernel/cleanup.ts';
-import { isAmbiguous, isLostRace, ConflictError } from '../kernel/errors.ts';
+import { ConflictError, stillAmbiguous } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
+import { withRetries } from '../kernel/scopes.ts';
 import { timedOut, withOutageTimeout } from '../kernel/timeouts.ts';
+import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
 import { pause } from '../kernel/waiter.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
@@ -51,7 +53,7 @@ interface AmbiguousWrite {
   /** The counter as it was read before the write. */
   readonly read: Read;
   readonly change: CounterChange;
-  readonly error: unknown;
+  readonly error: ZkError;
 }
 
 interface Read {
@@ -90,7 +92,7 @@ export class Counter {
   /** @internal */
   constructor(zk: Client, path: string, options: CounterOptions = {}) {
     checkRecipe('a counter', { zk, path, options }, known);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#marks = join(path, 'marks');
     this.#format = options.format ?? 'int64';
@@ -121,10 +123,9 @@ export class Counter {
         this.#update(next, ambiguousWrites, inner),
       );
     } catch (error) {
-      // No server answered, so it is still unknown whether the counter update was committed.
-      if (ambiguousWrites.length > 0 && ZkError.is(error, 'OperationTimeout'))
-        throw timedOut(this.#zk, this.path, ambiguousWrites[0].error);
-      throw error;
+      if (ambiguousWrites.length === 0) throw error;
+      if (ZkError.is(error, 'OperationTimeout')) throw timedOut(this.#zk, this.path, ambiguousWrites[0].error);
+      throw stillAmbiguous(error, ambiguousWrites[0].error, signal);
     }
   }
 
@@ -156,7 +157,7 @@ export class Counter {
     signal?: AbortSignal,
   ): Promise<CounterChange | 'locked' | null> {
     signal?.throwIfAborted();
-    const read = await this.#read(signal);
+    const read = await this.#read(ambiguousWrites.length > 0, signal);
     const settled = resolveAmbiguous(ambiguousWrites, read);
     if (settled !== null) return settled;
     if (read === null) return await this.#create(signal);
@@ -169,7 +170,7 @@ export class Counter {
     } catch (error) {
       if (isAmbiguous(error)) {
         if (signal?.aborted === true || ZkError.is(error, 'OperationTimeout')) throw error;
-        ambiguousWrites.push({ mark, read, change, error });
+        ambiguousWrites.push({ mark, read, change, error: error as ZkError });
       } else if (!isLostRace(error)) throw error;
       return null;
     }
@@ -185,10 +186,13 @@ export class Counter {
     return version === unmatchable ? held!.guard(tx) : tx;
   }
 
-  async #read(signal?: AbortSignal): Promise<Read | null> {
+  async #read(isInDoubt: boolean, signal?: AbortSignal): Promise<Read | null> {
     for (;;) {
       const session = this.#zk.session?.id;
-      const [number, marks] = await Promise.all([this.#get(this.path, signal), this.#get(this.#marks, signal)]);
+      const reading = this.#get(this.path, signal);
+      // Marks prove nothing if they are older than the number, as after a retry of its read.
+      if (isInDoubt) await reading;
+      const [number, marks] = await Promise.all([reading, this.#get(this.#marks, signal)]);
       // Read again after a session change: the list of recent writes may come from a server that lags.
       if (session === undefined || session !== this.#zk.session?.id) continue;
       if (number === null) return null;

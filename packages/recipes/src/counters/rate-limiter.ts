@@ -4,13 +4,15 @@
 import { checkOptions, kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { closeInTime } from '../kernel/cleanup.ts';
-import { ConflictError, isAmbiguous, isLostRace } from '../kernel/errors.ts';
+import { ConflictError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, renameOption, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { withRetries } from '../kernel/scopes.ts';
 import { ServerTime } from '../kernel/server-time.ts';
 import { SharedState } from '../kernel/shared-state.ts';
 import { storedFields } from '../kernel/stored-json.ts';
+import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
 import { Waiter, abortable } from '../kernel/waiter.ts';
 
 /** Options of a rate limiter. */
@@ -70,7 +72,7 @@ export class RateLimiter implements AsyncDisposable {
   constructor(zk: Client, path: string, given: RateLimiterInput) {
     const options = renameOption(given as RateLimiterOptions, 'perMs', 'interval');
     checkRecipe('a rate limiter', { zk, path, options }, known, ['limit', 'interval']);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#options = options;
     this.#interval = options.interval;

@@ -1,6 +1,6 @@
 // An up-to-date list of the instances of one service, and strategies to choose one.
 
-import { checkOptions, kinds } from '@corral/client/core';
+import { checkOptions, kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { TreeCache } from '../caches/tree-cache.ts';
 import type { CacheChange, CachedNode } from '../caches/tree-cache.ts';
@@ -8,7 +8,7 @@ import { toError } from '../kernel/errors.ts';
 import { checked, signalOf } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { nameOf } from '../kernel/paths.ts';
-import { warn } from '../kernel/report.ts';
+import { warn, warnStopped } from '../kernel/report.ts';
 import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { Notifier, Waiter, abortable } from '../kernel/waiter.ts';
@@ -75,11 +75,14 @@ export class ServiceView<P> implements AsyncDisposable {
   /**
    * Chooses one of the instances; null when there is none.
    * @param strategy `roundRobin` by default
+   * @throws the permanent error, such as NoAuth, after which the view is no longer kept up to date
    */
   async pick(strategy: PickStrategy<P> = 'roundRobin', options: CallSignal = {}): Promise<ServiceInstance<P> | null> {
     const signal = signalOf('pick', options);
     checkOptions('pick', { strategy }, { strategy: strategies });
     await withOutageTimeout(this.#zk, this.#path, signal, (inner) => abortable(this.ready, inner));
+    const { failure } = this.#notifier;
+    if (failure !== null && !ZkError.is(failure, 'Closing')) throw failure;
     const instances = this.instances();
     const picked = typeof strategy === 'function' ? strategy(instances) : this.#choose(strategy, instances);
     this.#last = picked?.id ?? null;
@@ -129,7 +132,11 @@ export class ServiceView<P> implements AsyncDisposable {
   }
 
   async #follow(isRead: () => void): Promise<void> {
-    await this.#cache.ready;
+    await this.#cache.ready.catch((error: unknown) => {
+      // The cache warns only of later failures, but a caller of `instances` need not await `ready`.
+      if (!this.#stop.signal.aborted) warnStopped(this.#path, error);
+      throw error;
+    });
     using waiter = new Waiter(this.#zk, this.#path, this.#stop.signal);
     for await (const changes of this.#cache.batches()) {
       await abortable(Promise.all(changes.map((change) => this.#apply(change))), waiter.signal);

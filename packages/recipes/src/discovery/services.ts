@@ -9,6 +9,7 @@ import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { childName, join, parentOf } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries } from '../kernel/scopes.ts';
 import { withOutageTimeout } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { PersistentNode } from '../nodes/persistent-node.ts';
@@ -137,7 +138,7 @@ export class Services {
   /** @internal */
   constructor(zk: Client, base: string, options: AclOption = {}) {
     checkRecipe('services', { zk, path: base, options }, aclChecks);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.base = base;
     this.#options = withoutSignal(options);
   }

@@ -15,9 +15,10 @@ import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { isAbortOf, report } from '../kernel/report.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { limitBodies, runCallback, runChecks, unlessLost } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
-import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
+import { endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { contendersOf, acquireInOrder } from '../kernel/wait-queue.ts';
 import type { LineOptions, WaitQueueSpec } from '../kernel/wait-queue.ts';
@@ -93,7 +94,7 @@ export class Election {
   /** @internal */
   constructor(zk: Client, path: string, options: ElectionOptions = {}) {
     checkRecipe('an election', { zk, path, options }, known);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     const names = electionNames(options.names);
     this.#spec = { ...options, dir: path, names, hold: (client, own) => new Hold(client, own, options) };

@@ -42,7 +42,7 @@ export class BackgroundTask {
     } catch (error) {
       this.#failure = this.#stop.signal.aborted ? null : toError(error);
     }
-    if (this.#failure !== null && !this.notifier.hasListeners) warnStopped(path, this.#failure);
+    if (this.#failure !== null && !this.notifier.isStarting) warnStopped(path, this.#failure);
     this.notifier.finish(this.#failure);
   }
 }

@@ -1,7 +1,8 @@
 // Exponential backoff with jitter, for requests and for the application's callbacks.
 
-import { ZkError, kinds } from '@corral/client/core';
+import { kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import { isRefusal } from './transient.ts';
 import { pause } from './waiter.ts';
 
 /** Exponential backoff after a callback has failed. */
@@ -48,7 +49,7 @@ export class Backoff {
   /** Waits before the retry that follows `error`. After a connection loss, the client's reconnect backs off instead. */
   async after(error: unknown, signal?: AbortSignal): Promise<void> {
     const zk = this.#zk;
-    if (ZkError.is(error, 'ThrottledOp') || ZkError.is(error, 'SessionMoved')) {
+    if (isRefusal(error)) {
       await pause(zk, delayAfter(zk, ++this.#refusals, requestRetries), signal);
     } else if (++this.#races > promptRacesMax) {
       await pause(zk, delayAfter(zk, this.#races - promptRacesMax, raceRetries), signal);

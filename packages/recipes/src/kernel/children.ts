@@ -3,7 +3,6 @@
 import { ZkError } from '@corral/client/core';
 import type { Client, WatchStream } from '@corral/client/core';
 import { nameOf, parentOf } from './paths.ts';
-import { retry } from './retry.ts';
 import { abortable } from './waiter.ts';
 
 /** Names of the children, unordered; empty if the node does not exist. */
@@ -71,7 +70,7 @@ export class WatchedChildren implements AsyncDisposable {
   }
 
   async #list(signal: AbortSignal): Promise<void> {
-    const found = await retry(this.#zk, () => namesIn(this.#zk, this.path, signal), signal);
+    const found = await namesIn(this.#zk, this.path, signal);
     const before = [...this.names];
     this.names.clear();
     for (const name of found) this.names.add(name);

@@ -1,6 +1,6 @@
 // Errors of recipes. An operation that a server refused fails with the client's ZkError instead.
 
-import { ZkError } from '@corral/client/core';
+import { ZkError, ConnectionLossError } from '@corral/client/core';
 
 /** Code of a recipe's error. */
 export type RecipeErrorCode = 'Ambiguous' | 'Conflict' | 'Deadlock' | 'Lost' | 'QueueFull';
@@ -95,15 +95,14 @@ export class AmbiguousError extends RecipeError {
 /** Creates the error for a recipe whose client has been closed. */
 export const closedError = (path: string): ZkError => new ZkError('Closing', { op: 'connect', path });
 
-/** True if the same request may succeed later in this session. */
-export const isRetryable = (error: unknown): boolean => ZkError.is(error) && error.retryable;
-
-/** True if a failed write may have been committed anyway. */
-export const isAmbiguous = (error: unknown): boolean => ZkError.is(error) && error.ambiguous;
-
-const raceCodes = ['BadVersion', 'NodeExists', 'NoNode', 'SessionExpired', 'SessionMoved', 'ThrottledOp'] as const;
-
-/** True if a compare-and-set was not applied, and may succeed after the node is read again. */
-export const isLostRace = (error: unknown): boolean => raceCodes.some((code) => ZkError.is(error, code));
+/** The error for a caller whose write lost its reply, when `error` ended the search for the outcome. */
+export function stillAmbiguous(error: unknown, lossError: ZkError, signal: AbortSignal | undefined): ZkError {
+  if (ZkError.is(error) && error.ambiguous) return error;
+  const details = { op: lossError.op, path: lossError.path, ambiguous: true, cause: error };
+  if (signal?.aborted === true) return new ZkError('Aborted', { ...details, cause: signal.reason });
+  if (!ZkError.is(error)) return new ConnectionLossError('ConnectionLoss', details);
+  const Class = error.opIndex === null ? (error.constructor as typeof ZkError) : ZkError;
+  return new Class(error.code, details);
+}
 
 export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));

@@ -9,7 +9,7 @@ import { handOver } from './handover.ts';
 import { LazyAbortController } from './lazy-abort.ts';
 import { removeOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
-import { withoutTimeout } from './timeouts.ts';
+import { withoutTimeout } from './scopes.ts';
 import { watchesCanceled } from './waiter.ts';
 
 /** Behavior of a held lock, permit or leadership while the client is disconnected. */

@@ -4,10 +4,10 @@
 import { ZkError } from '@corral/client/core';
 import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
 import { Backoff } from './backoff.ts';
-import { isRetryable } from './errors.ts';
 import type { AclOption } from './parents.ts';
 import { join, nameOf } from './paths.ts';
-import { withoutTimeout } from './timeouts.ts';
+import { withoutTimeout } from './scopes.ts';
+import { isRefusal, isTransient } from './transient.ts';
 
 export interface OwnSpec extends AclOption {
   readonly dir: string;
@@ -37,15 +37,11 @@ export async function createOwn(zk: Client, spec: OwnSpec, signal?: AbortSignal)
       const { path, stat } = await zk.create(join(dir, base), data, options);
       return ownNode(dir, nameOf(path), stat);
     } catch (error) {
-      if (!isTransientRejection(error)) throw error;
+      if (!isRefusal(error)) throw error;
       await backoff.after(error, signal);
     }
   }
 }
-
-/** True if the server rejected the request with a transient error, without applying it. */
-const isTransientRejection = (error: unknown): boolean =>
-  ZkError.is(error, 'SessionMoved') || ZkError.is(error, 'ThrottledOp');
 
 /** Finds the nodes whose names contain `id`. Syncs first, because the current server may lag the previous one. */
 export async function findAttempt(zk: Client, dir: string, id: string, signal?: AbortSignal): Promise<OwnNode[]> {
@@ -98,7 +94,7 @@ function inBackground(zk: Client, work: () => Promise<void>): void {
 
 /** Deletes our node. Resolves when the node or its session is gone; rejects on a permanent error. */
 export const removeOwn = (zk: Client, { path, session }: Pick<OwnNode, 'path' | 'session'>): Promise<void> =>
-  repeatWhileOurs(zk, () => zk.delete(path, { pin: session, timeout: Infinity }));
+  repeatWhileOurs(zk, () => withoutTimeout(zk).delete(path, { pin: session }));
 
 /** Retries requests in the session that owns the node, until the node is gone or that session has ended. */
 export async function repeatWhileOurs(zk: Client, work: () => Promise<void>): Promise<void> {
@@ -108,7 +104,7 @@ export async function repeatWhileOurs(zk: Client, work: () => Promise<void>): Pr
       return await work();
     } catch (error) {
       if (ZkError.is(error, 'NoNode') || ZkError.is(error, 'SessionExpired') || ZkError.is(error, 'Closing')) return;
-      if (!isRetryable(error)) throw error;
+      if (!isTransient(error)) throw error;
       if (zk.closing.aborted) return;
       await backoff.after(error).catch(() => undefined); // only closing the client interrupts it
     }

@@ -1,6 +1,7 @@
 // Reports errors that no caller awaits: to the application's callback, or else as a process warning.
 
 import { ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
 
 /** The text of any thrown value. It avoids `instanceof`, which fails for errors of another realm. */
 export function describeError(thrown: unknown): string {
@@ -41,6 +42,17 @@ export function report<E, A extends unknown[]>(
     warn(what, error);
     if (thrown !== error) warn(`${what}, and the error callback threw`, thrown);
   });
+}
+
+/** One scan of a cache can be refused thousands of times. */
+const retryWarningPauseMs = 60_000;
+/** By the signal `closing`, which all scopes of a client have in common. */
+const retryWarnedAt = new WeakMap<AbortSignal, number>();
+
+export function warnRetrying({ clock, closing }: Client, error: unknown): void {
+  if (clock.now() < (retryWarnedAt.get(closing) ?? -Infinity) + retryWarningPauseMs) return;
+  retryWarnedAt.set(closing, clock.now());
+  warn('the server has refused a request of a recipe, which retries it with backoff', error);
 }
 
 /** Warns that a recipe's background work has ended, unless the application closed the client. */

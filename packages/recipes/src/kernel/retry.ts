@@ -1,9 +1,9 @@
 // Retries idempotent writes across connection loss and session expiry.
 
-import { ZkError } from '@corral/client/core';
-import type { Client } from '@corral/client/core';
+import type { Client, ZkError } from '@corral/client/core';
 import { Backoff } from './backoff.ts';
 import { timedOut } from './timeouts.ts';
+import { isTransient } from './transient.ts';
 
 /** Retries `work` after transient errors, for up to the client's `callTimeout`. */
 export async function retry<T>(zk: Client, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
@@ -21,6 +21,3 @@ export async function retry<T>(zk: Client, work: () => Promise<T>, signal?: Abor
     }
   }
 }
-
-const transient = ['ConnectionLoss', 'SessionExpired', 'ThrottledOp', 'SessionMoved'] as const;
-const isTransient = (error: unknown): boolean => transient.some((code) => ZkError.is(error, code));

@@ -6,16 +6,6 @@ import type { Client } from '@corral/client/core';
 import type { CallSignal } from './parents.ts';
 import { isAbortOf } from './report.ts';
 
-const untimedScopes = new WeakMap<Client, Client>();
-
-/** Returns a client on the same session whose calls never time out. */
-export function withoutTimeout(zk: Client): Client {
-  if (zk.callTimeout === Infinity) return zk;
-  const scope = untimedScopes.get(zk) ?? zk.scope('/', { callTimeout: Infinity });
-  untimedScopes.set(zk, scope);
-  return scope;
-}
-
 /** The error for an operation that got no answer in time. */
 export const timedOut = (zk: Client, path: string, cause?: unknown): ZkError =>
   new OperationTimeoutError('OperationTimeout', {

@@ -15,10 +15,10 @@ import { abandon, createOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
 import type { AclOption } from './parents.ts';
 import { join } from './paths.ts';
+import { withoutTimeout } from './scopes.ts';
 import { inOrder, lastBefore, sequenceMax, sequenceOf } from './sequence.ts';
 import type { Ranked } from './sequence.ts';
 import { anchorAt, hasAnchor, sharedListing } from './shared-listing.ts';
-import { withoutTimeout } from './timeouts.ts';
 import { Waiter, abortable } from './waiter.ts';
 
 /** Common options of locks, semaphores, elections and double barriers. */
@@ -111,8 +111,8 @@ async function enter<H extends Hold>(
   const data = JSON.stringify(identityOf(zk, spec));
   const creating = createOwn(zk, { dir, base: names.own, data, mode: 'ephemeralSequential', acl }, signal);
   // Pipeline getChildren behind the create, so that an uncontended lock takes one round trip.
-  let listing = sharesListing ? null : namesIn(withoutTimeout(zk), dir, signal);
-  listing?.catch(() => undefined); // a getChildren error is handled later, unless the create fails
+  // If it fails, `findPosition` lists again.
+  let listing = sharesListing ? null : namesIn(zk, dir, signal).catch(() => []);
   const own = await creating;
   if (sequenceOf(own.name, names.own) === sequenceMax) {
     abandon(zk, own);

@@ -100,15 +100,22 @@ export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): P
 
 export class Notifier {
   readonly #listeners = new Set<() => void>();
+  #hasNotified = false;
   /** Null until `finish` is called. Then it holds the failure, or a null error after a normal close. */
   #end: { readonly error: Error | null } | null = null;
 
-  /** True if a loop would receive the error of `finish`. */
-  get hasListeners(): boolean {
-    return this.#listeners.size > 0;
+  /** The error that `finish` was given. */
+  get failure(): Error | null {
+    return this.#end?.error ?? null;
+  }
+
+  /** True if a caller still waits for the first state, and would receive the error of `finish` instead. */
+  get isStarting(): boolean {
+    return !this.#hasNotified && this.#listeners.size > 0;
   }
 
   notify(): void {
+    this.#hasNotified = true;
     for (const listener of [...this.#listeners]) listener();
   }
 
@@ -121,6 +128,8 @@ export class Notifier {
   /** Yields the results of `poll`, now and after every notification. */
   async *each<T>(zk: Client, path: string, signal: AbortSignal | undefined, poll: () => T[]): AsyncGenerator<T, void> {
     using waiter = new Waiter(zk, path, signal);
+    // The last state must not pass for the current one.
+    if (this.failure !== null) throw this.failure;
     this.#listeners.add(waiter.notify);
     try {
       for (;;) {

@@ -9,16 +9,18 @@ import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
 import { closeInTime } from '../kernel/cleanup.ts';
-import { ConflictError, LostError, isAmbiguous, isLostRace } from '../kernel/errors.ts';
+import { ConflictError, LostError } from '../kernel/errors.ts';
 import { identityOf } from '../kernel/identity.ts';
-import { onlyIf } from '../kernel/only-if.ts';
+import { onlyIf } from '../kernel/client-internals.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries } from '../kernel/scopes.ts';
 import { ServerTime } from '../kernel/server-time.ts';
 import { storedFields } from '../kernel/stored-json.ts';
+import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
 import { abortable, linkedTo } from '../kernel/waiter.ts';
 
 /** Options of a lease. */
@@ -151,7 +153,7 @@ export class Lease {
   /** @internal */
   constructor(zk: Client, path: string, options: LeaseOptions = {}) {
     checkRecipe('a lease', { zk, path, options }, known);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#options = options;
     this.#id = identityOf(zk, options).id;

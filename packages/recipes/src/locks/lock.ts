@@ -17,6 +17,7 @@ import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { heldHere, runHolding } from '../kernel/reentrancy.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { runCallback, runChecks, unlessLost } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { contendersOf, acquireInOrder, tryAcquireInOrder } from '../kernel/wait-queue.ts';
@@ -44,9 +45,11 @@ export class HeldLock extends Hold {
   constructor(zk: Client, own: OwnNode, options: HoldOptions) {
     const asked = new LazyAbortController();
     super(zk, own, options, () => {
-      const seen = zk.get(own.path, { timeout: Infinity }).then(({ data }) => {
-        if (new TextDecoder().decode(data) === revokeMark) asked.abort();
-      });
+      const seen = withoutTimeout(zk)
+        .get(own.path)
+        .then(({ data }) => {
+          if (new TextDecoder().decode(data) === revokeMark) asked.abort();
+        });
       // Ignore a failed read of the revoke request: the base class detects a lost lock by itself.
       seen.catch((error: unknown) => {
         if (!ZkError.is(error)) throw error;
@@ -71,7 +74,7 @@ export class Lock {
   /** @internal */
   constructor(zk: Client, path: string, options: LockOptions = {}) {
     checkRecipe('a lock', { zk, path, options }, lockChecks);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#spec = {
       ...options,

@@ -18,6 +18,7 @@ import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { heldHere, runHolding } from '../kernel/reentrancy.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { formatSequence, sequenceOf } from '../kernel/sequence.ts';
 import { runCallback, runChecks, unlessLost } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
@@ -94,10 +95,10 @@ export class HeldWrite extends Hold {
   async #replace(path: string, data: string): Promise<void> {
     const { session } = this.#own;
     for (let isInDoubt = false; ; isInDoubt = true) {
-      const tx = this.#zk.multi();
+      const tx = withoutTimeout(this.#zk).multi();
       tx.create(path, data, { mode: 'ephemeral', acl: this.#options.acl ?? 'open' }).delete(this.path);
       try {
-        await tx.commit({ pin: session, timeout: Infinity });
+        await tx.commit({ pin: session });
         return;
       } catch (error) {
         // NodeExists on a retry means that the first attempt was committed.
@@ -118,7 +119,7 @@ export class RwLock {
   /** @internal */
   constructor(zk: Client, path: string, options: RwLockOptions = {}) {
     checkRecipe('a read/write lock', { zk, path, options }, known);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     const names = rwNames(options.names);
     const bases = [...names.write.bases, ...names.read.bases];

@@ -4,7 +4,7 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, Created } from '@corral/client/core';
-import { LostError, isAmbiguous } from '../kernel/errors.ts';
+import { LostError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
 import type { Contender } from '../kernel/identity.ts';
@@ -17,8 +17,9 @@ import { commitBelowContainers } from '../kernel/parents.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join, nameOf } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { inOrder } from '../kernel/sequence.ts';
-import { withoutTimeout } from '../kernel/timeouts.ts';
+import { isAmbiguous, wasNotApplied } from '../kernel/transient.ts';
 import { contendersOf, acquireInOrder, tryAcquireInOrder } from '../kernel/wait-queue.ts';
 import type { LineOptions, WaitQueueSpec } from '../kernel/wait-queue.ts';
 import { Waiter } from '../kernel/waiter.ts';
@@ -54,7 +55,7 @@ export class Semaphore {
   /** @internal */
   constructor(zk: Client, path: string, options: SemaphoreOptions) {
     checkRecipe('a semaphore', { zk, path, options }, known, ['permits']);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#options = options;
     this.#leases = join(path, 'leases');
@@ -121,7 +122,7 @@ export class Semaphore {
       try {
         await this.#zk.create(this.path, String(permits), { acl, parents: 'container', parentsAcl: acl, signal });
       } catch (error) {
-        if (!ZkError.is(error, 'NodeExists') && !isAmbiguous(error)) throw error;
+        if (!ZkError.is(error, 'NodeExists') && !wasNotApplied(error) && !isAmbiguous(error)) throw error;
         signal?.throwIfAborted();
       }
     }
@@ -198,6 +199,7 @@ export class Semaphore {
           .filter((created) => created !== null)
           .map((created) => ownNode(this.#leases, nameOf(created.path), created.stat));
       } catch (error) {
+        if (ZkError.is(error, 'SessionExpired')) throw new LostError(turn.path, 'session');
         if (!isAmbiguous(error)) throw error;
         try {
           signal.throwIfAborted();

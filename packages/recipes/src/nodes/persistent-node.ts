@@ -11,7 +11,9 @@ import type { Checks } from '../kernel/options.ts';
 import { createOwn, repeatWhileOurs } from '../kernel/own-node.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { nameOf, parentOf } from '../kernel/paths.ts';
-import { withoutTimeout, withOutageTimeout } from '../kernel/timeouts.ts';
+import { withoutTimeout } from '../kernel/scopes.ts';
+import { withOutageTimeout } from '../kernel/timeouts.ts';
+import { isRace, isTransient } from '../kernel/transient.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 
 /** Options of `persistentNode`. */
@@ -28,17 +30,6 @@ export interface PersistentNodeOptions extends AclOption {
    */
   readonly onConflict?: 'wait' | 'takeOver' | 'fail' | undefined;
 }
-
-/** Error codes after which the background task retries instead of failing. */
-const transient = [
-  'ConnectionLoss',
-  'SessionExpired',
-  'SessionMoved',
-  'ThrottledOp',
-  'NodeExists',
-  'NoNode',
-  'BadVersion',
-] as const;
 
 const known: Checks<PersistentNodeOptions> = {
   ...aclChecks,
@@ -156,7 +147,7 @@ export class PersistentNode implements AsyncDisposable {
         throw new ConflictError(`the node ${this.#path} belongs to another client`);
       } else return true;
     } catch (error) {
-      if (!transient.some((code) => ZkError.is(error, code))) throw error;
+      if (!isTransient(error) && !isRace(error)) throw error;
       await this.#backoff.after(error, signal);
     }
     return false;

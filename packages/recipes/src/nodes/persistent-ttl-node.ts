@@ -12,7 +12,8 @@ import { commitBelowContainers } from '../kernel/parents.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join, parentOf } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
-import { withoutTimeout, withOutageTimeout } from '../kernel/timeouts.ts';
+import { withoutTimeout } from '../kernel/scopes.ts';
+import { withOutageTimeout } from '../kernel/timeouts.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 
 /** Options of `persistentTtlNode`. */

@@ -5,7 +5,7 @@ import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Data, Multi } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
 import type { RetryOptions } from '../kernel/backoff.ts';
-import { LostError, isAmbiguous, isRetryable } from '../kernel/errors.ts';
+import { LostError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import { LazyAbortController } from '../kernel/lazy-abort.ts';
@@ -13,6 +13,7 @@ import { protectedName } from '../kernel/names.ts';
 import { ownNode, repeatWhileOurs } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import { join } from '../kernel/paths.ts';
+import { isAmbiguous, isTransient } from '../kernel/transient.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { decodeEnvelope, encodeEnvelope, itemBase, keyName, parseItem } from './item.ts';
 import type { Envelope } from './item.ts';
@@ -35,6 +36,9 @@ interface StoredItem {
   readonly version: number;
   readonly envelope: Envelope;
 }
+
+/** What the end of a claim does with its item. */
+type Goal = 'removed' | 'returned';
 
 export class Claim {
   readonly context: QueueContext;
@@ -78,7 +82,7 @@ export class Claim {
   }
 
   ack(): Promise<void> {
-    return this.#finish(() => this.#commit((tx) => removeItem(tx, this.context, this.item)));
+    return this.#finish(() => this.#commit((tx) => removeItem(tx, this.context, this.item), 'removed'));
   }
 
   /** Returns the item and takes its attempt back. */
@@ -150,7 +154,7 @@ export class Claim {
   }
 
   /** Commits `change` and deletes the claim node in one transaction, in the session that claimed the item. */
-  async #commit(change: (tx: Multi) => Multi<unknown[]>): Promise<void> {
+  async #commit(change: (tx: Multi) => Multi<unknown[]>, goal: Goal = 'returned'): Promise<void> {
     const { zk } = this.context;
     const backoff = new Backoff(zk);
     for (let isInDoubt = false; ;) {
@@ -158,13 +162,18 @@ export class Claim {
         await change(zk.multi()).delete(this.hold.path).commit({ pin: this.hold.session });
         return;
       } catch (error) {
-        // On a retry, the errors below mean that our first attempt committed: only we can pass the version check.
-        if (isInDoubt && (ZkError.is(error, 'NoNode') || ZkError.is(error, 'BadVersion'))) return;
-        if (!isRetryable(error) || zk.session?.id !== this.hold.session || zk.state === 'closed') throw error;
+        if (isInDoubt && this.#proves(error, goal)) return;
+        if (!isTransient(error) || zk.session?.id !== this.hold.session || zk.state === 'closed') throw error;
         isInDoubt ||= isAmbiguous(error);
         await backoff.after(error);
       }
     }
+  }
+
+  /** True if the error of a retry shows that the goal is met. A missing claim node does not show that the item is gone. */
+  #proves(error: unknown, goal: Goal): boolean {
+    if (ZkError.is(error, 'NoNode')) return goal === 'returned' || error.path !== this.hold.path;
+    return goal === 'returned' && ZkError.is(error, 'BadVersion');
   }
 }
 

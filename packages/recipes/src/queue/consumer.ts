@@ -5,8 +5,8 @@ import { ZkError } from '@corral/client/core';
 import type { Data } from '@corral/client/core';
 import { delayAfter, requestRetries } from '../kernel/backoff.ts';
 import { WatchedChildren } from '../kernel/children.ts';
-import { isLostRace } from '../kernel/errors.ts';
 import { join } from '../kernel/paths.ts';
+import { isRace, isTransient } from '../kernel/transient.ts';
 import { Waiter, abortable } from '../kernel/waiter.ts';
 import { Backlog } from './backlog.ts';
 import type { Candidate } from './backlog.ts';
@@ -79,11 +79,11 @@ export class Consumer implements AsyncDisposable {
       claim = await claimItem(this.#context, dir, name, await this.#read(dir, name), this.#waiter.signal);
       this.#contention *= spreadDecay;
     } catch (error) {
-      if (!isLostRace(error) && !ZkError.is(error, 'ConnectionLoss')) throw error;
+      if (!isRace(error) && !isTransient(error)) throw error;
       // The item is still listed after an earlier failure, so a parent node may be missing.
       const { zk, layout, acl } = this.#context;
       if (ZkError.is(error, 'NoNode') && this.#parked.has(name)) await layout.create(zk, acl, this.#waiter);
-      if (!(error as ZkError).retryable && !ZkError.is(error, 'SessionExpired')) {
+      if (isRace(error)) {
         this.#contention = Math.min(spreadMax - 1, this.#contention + spreadPerConflict);
       }
     } finally {

@@ -3,10 +3,10 @@
 import { ZkError } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
-import { isAmbiguous } from '../kernel/errors.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join, nameOf } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { isAmbiguous } from '../kernel/transient.ts';
 import { compareItems, decodeEnvelope, encodeEnvelope, parseItem } from './item.ts';
 import { decodeOrNull } from './peek.ts';
 

@@ -3,7 +3,7 @@
 import { kinds } from '@corral/client/core';
 import { delayAfter } from '../kernel/backoff.ts';
 import type { Hold } from '../kernel/hold.ts';
-import { onlyIf } from '../kernel/only-if.ts';
+import { onlyIf } from '../kernel/client-internals.ts';
 import { checked } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { describeError } from '../kernel/report.ts';

@@ -6,15 +6,19 @@
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Data, Multi, Stat } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
+import { stillAmbiguous } from '../kernel/errors.ts';
 import { abandon } from '../kernel/own-node.ts';
 import { join } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries } from '../kernel/scopes.ts';
 import { SharedState } from '../kernel/shared-state.ts';
 import { timedOut } from '../kernel/timeouts.ts';
+import { wasNotApplied } from '../kernel/transient.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { QueueLayout } from './layout.ts';
 
 interface Put {
+  /** The caller's own client: a scope that retries would send the serial numbers out of order. */
   readonly zk: Client;
   readonly layout: QueueLayout;
   readonly acl: AclName | readonly Acl[];
@@ -74,7 +78,7 @@ class Producer implements Disposable {
         // The read waits for a connection, and keeps lost puts in their order.
         wasLost = false;
         await abortable(
-          Promise.all([zk.exists(layout.producers, { signal }), Promise.allSettled(this.#pauses)]),
+          Promise.all([withRetries(zk).exists(layout.producers, { signal }), Promise.allSettled(this.#pauses)]),
           signal,
         );
         continue;
@@ -144,19 +148,12 @@ async function createNodes({ zk, layout, acl, signal }: Put, { path, session }: 
 async function readReceipt({ zk, signal }: Put, { path, session }: Receipt, ambiguous: ZkError): Promise<Data | null> {
   let receipt: Data | null = null;
   try {
-    await zk.sync(path, { signal });
-    receipt = await zk.get(path, { signal });
+    await withRetries(zk).sync(path, { signal });
+    receipt = await withRetries(zk).get(path, { signal });
   } catch (error) {
-    signal?.throwIfAborted();
     if (ZkError.is(error, 'OperationTimeout')) throw timedOut(zk, path, ambiguous);
-    if (!ZkError.is(error, 'NoNode')) throw error;
+    if (!ZkError.is(error, 'NoNode')) throw stillAmbiguous(error, ambiguous, signal);
   }
   if (zk.session?.id !== session) throw ambiguous;
   return receipt;
 }
-
-/** True if the request definitely was not applied, and can be retried. */
-const wasNotApplied = (error: unknown): boolean =>
-  ZkError.is(error) &&
-  !error.ambiguous &&
-  (error.code === 'SessionExpired' || error.code === 'SessionMoved' || error.code === 'ThrottledOp');

@@ -20,8 +20,9 @@ import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { isAbortOf } from '../kernel/report.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { ServerTime } from '../kernel/server-time.ts';
-import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
+import { endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { abortable, linkedTo } from '../kernel/waiter.ts';
 import type { QueueContext } from './claim.ts';
@@ -152,6 +153,7 @@ const peekChecks: Checks<PeekOptions> = { ...signalChecks, limit: kinds.most };
 export class Queue<T> {
   /** Path of the queue. */
   readonly path: string;
+  readonly #caller: Client;
   readonly #zk: Client;
   readonly #codec: Codec<T>;
   readonly #options: QueueOptions<T>;
@@ -163,7 +165,8 @@ export class Queue<T> {
   /** @internal */
   constructor(zk: Client, path: string, options: QueueOptions<T> = {}) {
     checkRecipe('a queue', { zk, path, options }, known as Checks<QueueOptions<T>>);
-    this.#zk = zk;
+    this.#caller = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#options = options;
     this.#codec = options.codec ?? json<T>();
@@ -208,7 +211,7 @@ export class Queue<T> {
       for (const each of data) tx.create(path, each, { mode: 'persistentSequential', acl });
     };
     try {
-      await commitPut({ zk: this.#zk, layout, acl, signal, fill });
+      await commitPut({ zk: this.#caller, layout, acl, signal, fill });
       return true;
     } catch (error) {
       if (key !== null && ZkError.is(error, 'NodeExists')) return false;

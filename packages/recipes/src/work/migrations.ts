@@ -1,7 +1,7 @@
 // Migrations of the tree: steps that are applied once and in order. Each step leaves a hash of its operations, so that a
 // later change of the step is noticed.
 
-import { kinds, ZkError } from '@corral/client/core';
+import { kinds } from '@corral/client/core';
 import type { Client, CreateOptions, DataInput, Multi, VersionOptions } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
 import { releasing } from '../kernel/cleanup.ts';
@@ -12,8 +12,10 @@ import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { childName, join } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
+import { isRace } from '../kernel/transient.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
@@ -102,9 +104,9 @@ export async function migrate(
   if (twice !== undefined) throw new RangeError(`invalid migration: two steps have the id ${twice.id}`);
   signal?.throwIfAborted();
   const recorded = await runCallback(zk, dir, options, () => Promise.all(steps.map(record)));
-  if (options.dryRun === true) return describe(await missing(zk, dir, recorded, signal));
+  if (options.dryRun === true) return describe(await missing(withRetries(zk), dir, recorded, signal));
   await using turn = releasing(zk, await lock(zk, join(dir, 'lock'), { acl }).acquire({ signal }), signal);
-  return await apply(zk, dir, recorded, turn.held, { acl, signal });
+  return await apply(withRetries(zk), dir, recorded, turn.held, { acl, signal });
 }
 
 async function apply(
@@ -128,8 +130,9 @@ async function apply(
   try {
     await retry(zk, commit, signal);
   } catch (error) {
-    // NodeExists on a retry means that the first attempt was committed: no other client writes while we hold the lock.
-    if (!ZkError.is(error, 'NodeExists') || (await missing(zk, dir, steps, signal)).length > 0) throw error;
+    // A retry fails if the first attempt was committed. The records show that, and the lock shows that they are ours.
+    if (!isRace(error) || (await missing(zk, dir, steps, signal)).length > 0) throw error;
+    if (!(await held.verify())) held.throwIfLost();
   }
   return describe(todo);
 }

@@ -4,7 +4,7 @@
 import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
 import { awaitCleanup, releasing } from '../kernel/cleanup.ts';
-import { AmbiguousError, isAmbiguous } from '../kernel/errors.ts';
+import { AmbiguousError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
@@ -13,9 +13,10 @@ import { join } from '../kernel/paths.ts';
 import { runHolding } from '../kernel/reentrancy.ts';
 import { warn } from '../kernel/report.ts';
 import { retry } from '../kernel/retry.ts';
+import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
-import { withoutTimeout } from '../kernel/timeouts.ts';
+import { isAmbiguous } from '../kernel/transient.ts';
 import { lock, lockKey } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
@@ -57,7 +58,7 @@ export class Once {
   /** @internal */
   constructor(zk: Client, path: string, options: AclOption = {}) {
     checkRecipe('once', { zk, path, options }, aclChecks);
-    this.#zk = zk;
+    this.#zk = withRetries(zk);
     this.path = path;
     this.#options = withoutSignal(options);
   }
@@ -141,9 +142,9 @@ export class Once {
     try {
       await retry(zk, store);
     } catch (error) {
-      // NodeExists on a retry means that the first attempt was committed: no other client writes while we hold the
-      // lock.
       if (!ZkError.is(error, 'NodeExists')) throw error;
+      // The stored result is that of our first attempt only if no other process has had the lock.
+      if (!(await held.verify())) held.throwIfLost();
     }
     return result;
   }

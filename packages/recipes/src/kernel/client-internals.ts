@@ -1,0 +1,24 @@
+// The internal members of the client that recipes use. The client's declarations omit them.
+
+import type { Client, Multi } from '@corral/client/core';
+
+/** See `CallPolicy` in the client. */
+interface CallPolicy {
+  readonly retry: (error: unknown, failures: number, signal: AbortSignal | undefined) => Promise<void>;
+  readonly alwaysQueue: boolean;
+  readonly needsProof: boolean;
+}
+
+interface ClientInternals {
+  withPolicy(policy: CallPolicy): Client;
+}
+
+interface Conditional<T> {
+  onlyIf(path: string, version: number | 'any'): T;
+}
+
+export const internalsOf = (zk: Client): ClientInternals => zk as unknown as ClientInternals;
+
+/** A second check for a `guard`, which may add only one result to its transaction. */
+export const onlyIf = <R extends unknown[]>(tx: Multi<R>, path: string, version: number | 'any'): Multi<R> =>
+  (tx as unknown as Conditional<Multi<R>>).onlyIf(path, version);

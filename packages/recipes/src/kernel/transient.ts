@@ -1,0 +1,47 @@
+// The one place that decides which errors recipes retry. All others are permanent.
+
+import { ZkError } from '@corral/client/core';
+import type { ZkErrorCode } from '@corral/client/core';
+
+/**
+ * - `refusal`: the server did not run the request, and may run it later
+ * - `outage`: the connection or the session has ended; a write may be `ambiguous`
+ * - `race`: another client has changed the node, so it must be read again
+ */
+type Cause = 'refusal' | 'outage' | 'race';
+
+const causes: Readonly<Partial<Record<ZkErrorCode, Cause>>> = {
+  ThrottledOp: 'refusal',
+  SessionMoved: 'refusal',
+  ConnectionLoss: 'outage',
+  SessionExpired: 'outage',
+  BadVersion: 'race',
+  NodeExists: 'race',
+  NoNode: 'race',
+};
+
+function causeOf(error: unknown): Cause | undefined {
+  if (!ZkError.is(error)) return undefined;
+  const isRefusedWatch = error.code === 'BadArguments' && error.retryable;
+  return isRefusedWatch ? 'refusal' : causes[error.code];
+}
+
+export const isRefusal = (error: unknown): boolean => causeOf(error) === 'refusal';
+
+export const isRace = (error: unknown): boolean => causeOf(error) === 'race';
+
+/** True if the same request may succeed later, possibly in another session. */
+export const isTransient = (error: unknown): boolean => isRefusal(error) || causeOf(error) === 'outage';
+
+/** True if a failed write may have been committed anyway. */
+export const isAmbiguous = (error: unknown): boolean => ZkError.is(error) && error.ambiguous;
+
+/**
+ * True if a write failed for a transient reason, and was certainly not committed. A ConnectionLoss that is not ambiguous
+ * comes from `offlineQueue: false`, whose user wants to see it.
+ */
+export const wasNotApplied = (error: unknown): boolean =>
+  isTransient(error) && !isAmbiguous(error) && !ZkError.is(error, 'ConnectionLoss');
+
+/** True if a compare-and-set was not applied, and may succeed after the node is read again. */
+export const isLostRace = (error: unknown): boolean => isRace(error) || wasNotApplied(error);
