@@ -7,6 +7,8 @@ import type { CallOptions, CallPolicy } from '../connection/call-options.ts';
 import type { Connection, ConnectionStats } from '../connection/connection.ts';
 import { createNode } from '../operations/create.ts';
 import type { ParentOptions } from '../operations/create.ts';
+import { deleteObservers } from '../operations/delete-observers.ts';
+import type { DeleteObserver } from '../operations/delete-observers.ts';
 import { getConfig, reconfig } from '../operations/reconfig.ts';
 import type { EnsembleConfiguration, MembershipChange } from '../operations/reconfig.ts';
 import { toCredential } from '../session/handshake.ts';
@@ -209,6 +211,11 @@ export class Client implements AsyncDisposable {
     checkMethod('scope', options);
     const { callTimeout = this.#defaults.callTimeout, idempotent = this.#defaults.idempotent } = options;
     return new Client(this.#shared, this.#view.root.below(path), { ...this.#defaults, callTimeout, idempotent });
+  }
+
+  /** @internal Adding an observer again has no effect. */
+  observeDeletes(observer: DeleteObserver): void {
+    deleteObservers.add(observer);
   }
 
   /** @internal A scope for recipes. */

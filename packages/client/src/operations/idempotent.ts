@@ -9,6 +9,7 @@ import type { DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
 import { isAmbiguousLoss, stillAmbiguous } from './ambiguous-write.ts';
+import { announceDelete } from './delete-observers.ts';
 import { setRequest, versionRequest } from './requests.ts';
 import type { VersionOptions } from './requests.ts';
 import { sharedTimeout } from './view.ts';
@@ -46,8 +47,9 @@ export async function deleteNode(view: View, path: string, options: WriteOptions
   const request = versionRequest(view.root, path, options.version ?? 'any');
   const call = makeCall('delete', { request, path, map: () => true });
   const wasOurs = (error: unknown): true | null => (ZkError.is(error, 'NoNode') ? true : null);
-  if (options.idempotent !== true) await view.connection.submit(call, options);
-  else await repeated(view, call, options, wasOurs);
+  const outcome =
+    options.idempotent === true ? repeated(view, call, options, wasOurs) : view.connection.submit(call, options);
+  await announceDelete([request.path], outcome);
 }
 
 const readCall = (full: string, path: string) =>

@@ -9,6 +9,7 @@ import { present, toData, toNames } from '../data/results.ts';
 import type { Data } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import type { ZkErrorCode } from '../lib/errors.ts';
+import { announceDelete } from './delete-observers.ts';
 import { repeated } from './idempotent.ts';
 import { removeRecursiveCall } from './multi.ts';
 import type { View } from './view.ts';
@@ -56,19 +57,18 @@ async function readFlags({ connection }: View, path: string, options: CallOption
   return (await connection.submit(call, options).catch(ignoreRefusal)) ?? new Uint8Array(0);
 }
 
-/** Deletes a subtree in one transaction, unless it is gone or has grown beyond `nodes`. Returns `nodes`. */
+/** Deletes a subtree in one transaction, unless it is gone or has grown beyond `nodes`. Returns their number. */
 export async function deleteAtomically(
   view: View,
   path: string,
-  nodes: number,
+  nodes: readonly string[],
   options: CallOptions,
 ): Promise<number | undefined> {
   if (!(await offers(view, 'removeRecursive', path, options))) return undefined;
   const wasOurs = (error: unknown): unknown[] | null => (ZkError.is(error, 'NoNode') ? [] : null);
-  return await repeated(view, removeRecursiveCall(view.root, path, nodes), options, wasOurs).then(
-    () => nodes,
-    ignoreRefusal,
-  );
+  const paths = nodes.map((node) => view.root.full(node));
+  const outcome = repeated(view, removeRecursiveCall(view.root, path, nodes.length), options, wasOurs);
+  return await announceDelete(paths, outcome).then(() => nodes.length, ignoreRefusal);
 }
 
 export async function listWithData(

@@ -10,6 +10,7 @@ import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts
 import type { Root } from '../data/chroot.ts';
 import { MultiError, serverError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
+import { announceDelete } from './delete-observers.ts';
 import { checkMethod } from './method-options.ts';
 import { createRequest, setRequest, deriveCreated, toCreated, versionRequest } from './requests.ts';
 import type { CreateOptions, VersionOptions } from './requests.ts';
@@ -57,6 +58,7 @@ export class Multi<Results extends unknown[] = []> {
   readonly #check: ((options: CallOptions) => void) | undefined;
   readonly #parts: Part[] = [];
   readonly #conditions: Part[] = [];
+  readonly #deleted: string[] = [];
 
   /** @internal */
   constructor(root: Root, submit: Submit, check?: (options: CallOptions) => void) {
@@ -94,6 +96,7 @@ export class Multi<Results extends unknown[] = []> {
   delete(path: string, options: VersionOptions = {}): Multi<[...Results, null]> {
     checkMethod('multi.delete', options);
     const request = versionRequest(this.#root, path, options.version ?? 'any');
+    this.#deleted.push(request.path);
     return this.#add<null>(part('delete', path, request, () => null));
   }
 
@@ -104,7 +107,12 @@ export class Multi<Results extends unknown[] = []> {
   async commit(options: CallOptions = {}): Promise<Results> {
     // Validate the options here, before the fallback for servers older than 3.5 adds an internal option.
     this.#check?.(options);
-    const [parts, count] = [[...this.#parts, ...this.#conditions], this.#parts.length];
+    return await announceDelete(this.#deleted, this.#send(options));
+  }
+
+  async #send(options: CallOptions): Promise<Results> {
+    const parts = [...this.#parts, ...this.#conditions];
+    const count = this.#parts.length;
     try {
       return await this.#submit(multiCall<Results>(parts, count), options);
     } catch (error) {

@@ -91,7 +91,7 @@ export async function deleteTree(view: View, path: string, options: CallOptions)
   };
   for (;;) {
     const levels = await levelsOf(view, path, options);
-    const atOnce = levels.length > 1 ? await deleteAtomically(view, path, levels.flat().length, options) : undefined;
+    const atOnce = levels.length > 1 ? await deleteAtomically(view, path, levels.flat(), options) : undefined;
     if (atOnce !== undefined) return deleted + atOnce;
     let isGone = true;
     for (const level of levels.reverse()) {

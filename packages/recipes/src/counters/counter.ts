@@ -7,7 +7,6 @@
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
-import { releasing } from '../kernel/cleanup.ts';
 import { ConflictError, stillAmbiguous } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -140,13 +139,13 @@ export class Counter {
       if (change !== null) return change;
       await pause(this.#zk, this.#zk.clock.random() * racePauseMs * lost, signal);
     }
-    // Not `run`: a committed change counts, even if the lock is lost by then.
-    const held = await lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl }).acquire({ signal });
-    await using _turn = releasing(this.#zk, held, signal);
-    for (const backoff = new Backoff(this.#zk); ; await backoff.after(null, signal)) {
-      const change = await this.#attempt(next, ambiguousWrites, held, signal);
-      if (change !== null && change !== 'locked') return change;
-    }
+    const insist = async (held: HeldLock): Promise<CounterChange> => {
+      for (const backoff = new Backoff(this.#zk); ; await backoff.after(null, signal)) {
+        const change = await this.#attempt(next, ambiguousWrites, held, signal);
+        if (change !== null && change !== 'locked') return change;
+      }
+    };
+    return await lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl }).whileHeld(insist, { signal });
   }
 
   /** Tries one compare-and-set. Returns null to retry, or `locked` if the retry must hold the counter's lock. */

@@ -6,6 +6,7 @@ import { delayAfter, retryChecks } from '../kernel/backoff.ts';
 import type { RetryOptions } from '../kernel/backoff.ts';
 import { releasing } from '../kernel/cleanup.ts';
 import { RecipeError } from '../kernel/errors.ts';
+import type { LostError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { Contender } from '../kernel/identity.ts';
 import { electionNames } from '../kernel/names.ts';
@@ -14,6 +15,7 @@ import { checkRecipe, checked, contenderChecks, namesCheck, signalOf } from '../
 import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
+import { runHolding } from '../kernel/reentrancy.ts';
 import { isAbortOf, report } from '../kernel/report.ts';
 import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { limitBodies, runCallback, runChecks, unlessLost } from '../kernel/stop.ts';
@@ -35,7 +37,10 @@ export interface ElectionOptions extends LineOptions {
 
 /** Options of `election(…).run`. */
 export interface ElectionRunOptions extends RunOptions, RetryOptions {
-  /** Receives the error of work that failed after its term ended, and will run again. The default is a process warning. */
+  /**
+   * Receives the error of work that will run again, because it failed after its term ended, or its node was deleted. The
+   * default is a process warning.
+   */
   readonly onError?: ((error: unknown) => unknown) | undefined;
 }
 
@@ -120,13 +125,13 @@ export class Election {
   async *#terms(signal: AbortSignal | undefined): AsyncGenerator<Term, void> {
     for (;;) {
       await using turn = releasing(this.#zk, await this.#nextTerm(withoutTimeout(this.#zk), signal), signal);
-      yield turn.held;
+      yield new Term(turn.held);
     }
   }
 
   /**
    * Waits until this process is the leader, and runs `work`. If the term ends before `work` does, it runs again in the next
-   * term.
+   * term. Work that deletes the election's nodes itself resigns.
    * @returns the result of `work`
    */
   async run<R>(work: (term: Term) => Promise<R> | R, options: ElectionRunOptions = {}): Promise<R> {
@@ -134,22 +139,28 @@ export class Election {
     for (let zk = this.#zk, failures = 0; ; zk = withoutTimeout(zk)) {
       if (failures > 0) await pause(zk, delayAfter(zk, failures, options), signal);
       await using turn = releasing(this.#zk, await this.#nextTerm(zk, signal), signal);
+      const { held } = turn;
+      const lead = (): Promise<R> => runHolding(zk, `term ${held.path}`, held, () => unlessLost(new Term(held), work));
       try {
-        return await runCallback(zk, this.path, options, () => unlessLost(turn.held, work));
+        return await runCallback(zk, this.path, options, lead);
       } catch (error) {
         // Work that failed because its term ended is repeated in the next one.
-        if (signal?.aborted === true || (await abortable(turn.held.verify(), signal).catch(() => true))) throw error;
-        failures = isAbortOf(turn.held.signal, error) ? 0 : failures + 1;
+        if (signal?.aborted === true || (await abortable(held.verify(), signal).catch(() => true))) throw error;
+        const isInterrupted = isAbortOf(held.signal, error);
+        // Work that interrupts itself by a delete would do so in every term.
+        if (isInterrupted && held.isDeletedByHolder) throw error;
+        const isRoutine = isInterrupted && (held.signal.reason as LostError).reason !== 'deleted';
+        failures = isRoutine ? 0 : failures + 1;
         if (failures > 0) report(`the leader of ${this.path} failed after its term ended`, error, onError);
       }
     }
   }
 
   /** A candidate whose node is deleted campaigns again, as a leader does. */
-  async #nextTerm(client: Client, signal: AbortSignal | undefined): Promise<Term> {
+  async #nextTerm(client: Client, signal: AbortSignal | undefined): Promise<Hold> {
     for (let zk = client; ; zk = withoutTimeout(zk)) {
       try {
-        return new Term(await acquireInOrder(zk, this.#spec, signal));
+        return await acquireInOrder(zk, this.#spec, signal);
       } catch (error) {
         if (signal?.aborted === true || !RecipeError.is(error, 'Lost')) throw error;
       }

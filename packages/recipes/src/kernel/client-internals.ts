@@ -11,6 +11,7 @@ interface CallPolicy {
 
 interface ClientInternals {
   withPolicy(policy: CallPolicy): Client;
+  observeDeletes(observer: (paths: readonly string[], outcome: Promise<unknown>) => void): void;
 }
 
 interface Conditional<T> {

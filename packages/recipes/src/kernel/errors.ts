@@ -36,9 +36,9 @@ export abstract class RecipeError extends Error {
 
 /**
  * Reason why a lock or other hold has ended:
- * - `deleted`: another client deleted its node
+ * - `deleted`: its node was deleted, but not by its own callback
  * - `session`: the session has expired, or no server has confirmed it in time
- * - `released`: it was released
+ * - `released`: it was released, or its own callback deleted its node
  */
 export type LossReason = 'deleted' | 'session' | 'released';
 

@@ -7,6 +7,7 @@ import { LostError } from './errors.ts';
 import type { LossReason } from './errors.ts';
 import { handOver } from './handover.ts';
 import { LazyAbortController } from './lazy-abort.ts';
+import { OwnDeletes } from './own-deletes.ts';
 import { removeOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
 import { withoutTimeout } from './scopes.ts';
@@ -54,6 +55,9 @@ export class Hold implements AsyncDisposable {
   /** Reads of our nodes that are in flight or have failed. */
   #checksPending = 0;
   #isWatchedEarly = false;
+  #ownDeletes: OwnDeletes | null = null;
+  /** @internal True if the holder's callback has released it by deleting its node. */
+  isDeletedByHolder = false;
 
   /**
    * Tracks the ephemeral nodes `own`, which count as held after `confirm` or `confirmSeen`. `onChange` is called when
@@ -167,7 +171,10 @@ export class Hold implements AsyncDisposable {
       // Wait only until the session may have expired; after that, the lock counts as lost anyway.
       const timeout = Math.max(0, this.#deadline() - this.#zk.clock.now());
       const stats = await Promise.all(this.#paths.map((path) => this.#zk.exists(path, { timeout })));
-      if (!stats.every((stat) => this.#isOurs(stat))) this.lose('deleted');
+      if (!stats.every((stat) => this.#isOurs(stat))) {
+        this.#missing();
+        return false;
+      }
     } catch (error) {
       if (!ZkError.is(error)) throw error;
       // Ignore the failed request: without a reply, the client's own session deadline decides when the hold is lost.
@@ -228,10 +235,28 @@ export class Hold implements AsyncDisposable {
    * Ends the hold without deleting its nodes.
    * @internal
    */
-  forget(): void {
+  forget(why?: string): void {
     this.#state = 'released';
     this.#end();
-    this.#over.abort(() => new LostError(this.path, 'released'));
+    this.#over.abort(() => new LostError(this.path, 'released', why));
+  }
+
+  /** @internal The holder's callback has sent a delete of these full paths. */
+  followOwnDelete(paths: readonly string[], outcome: Promise<unknown>): void {
+    if (this.#state !== 'held' || !paths.includes(this.#zk.fullPath(this.path))) return;
+    this.#ownDeletes ??= new OwnDeletes({
+      exists: async () => {
+        await this.#zk.sync(this.path, { pin: this.session });
+        return this.#isOurs(await this.#zk.exists(this.path, { pin: this.session }));
+      },
+      released: () => {
+        if (this.#state !== 'held') return;
+        this.isDeletedByHolder = true;
+        this.forget('its own callback deleted its node');
+      },
+      lost: () => this.lose('deleted'),
+    });
+    void this.#ownDeletes.sent(outcome);
   }
 
   /** Starts releasing the held lock, permit or claim, without waiting for its nodes to be deleted. */
@@ -254,6 +279,11 @@ export class Hold implements AsyncDisposable {
     this.#over.abort(() => new LostError(this.path, reason, why));
   }
 
+  #missing(): void {
+    if (this.#ownDeletes === null) this.lose('deleted');
+    else this.#ownDeletes.missing();
+  }
+
   async #refresh(path: string): Promise<Stat | null> {
     return await this.#zk.exists(path, { signal: this.#watching.signal, watch: () => this.#touched(path) });
   }
@@ -272,7 +302,7 @@ export class Hold implements AsyncDisposable {
     this.#refresh(path).then(
       (stat) => {
         this.#checksPending--;
-        if (!this.#isOurs(stat)) this.lose('deleted');
+        if (!this.#isOurs(stat)) this.#missing();
         // The node's data has changed, possibly before the first watch was set.
         else if (path === this.path && stat?.version !== 0) this.#onChange?.();
       },

@@ -1,7 +1,9 @@
-// Tracks the locks that the calling code already holds, so that `run` inside `run` does not wait for itself. Uses
-// Node's AsyncLocalStorage or a substitute.
+// Tracks the locks that the calling code already holds, so that `run` inside `run` does not wait for itself, and so that
+// deleting their nodes releases them. Uses Node's AsyncLocalStorage or a substitute.
 
 import type { Client } from '@corral/client/core';
+import { internalsOf } from './client-internals.ts';
+import type { Hold } from './hold.ts';
 import { builtin } from './identity.ts';
 
 /** The part of Node's AsyncLocalStorage that recipes use. */
@@ -15,7 +17,7 @@ export interface AsyncStorage<T> {
 interface Frame {
   readonly zk: Client;
   readonly key: string;
-  readonly held: object;
+  readonly held: Hold;
   /** Running calls that entered through this one. */
   readonly nested: Set<Promise<unknown>>;
   /** False once the callback has ended. The timers that it started still inherit the frame. */
@@ -50,10 +52,15 @@ const frameOf = (zk: Client, key: string): Frame | undefined =>
   openFrames().findLast((frame) => frame.key === key && frame.zk.shares(zk));
 
 /** Returns the lock that a running, enclosing callback holds under this key; undefined if there is none. */
-export const heldHere = (zk: Client, key: string): object | undefined => frameOf(zk, key)?.held;
+export const heldHere = (zk: Client, key: string): Hold | undefined => frameOf(zk, key)?.held;
+
+function onDelete(paths: readonly string[], outcome: Promise<unknown>): void {
+  for (const { held } of openFrames()) held.followOwnDelete(paths, outcome);
+}
 
 /** Runs `work` as the holder of `key`. Also waits for nested calls that it did not await, since they rely on the lock. */
-export async function runHolding<R>(zk: Client, key: string, held: object, work: () => Promise<R> | R): Promise<R> {
+export async function runHolding<R>(zk: Client, key: string, held: Hold, work: () => Promise<R> | R): Promise<R> {
+  internalsOf(zk).observeDeletes(onDelete);
   const outer = frameOf(zk, key);
   const frame: Frame = { zk, key, held, nested: new Set(), isOpen: true };
   const run = async (): Promise<R> => {

@@ -67,7 +67,7 @@ export async function unlessLost<H extends { throwIfLost(): void }, R>(
   try {
     held.throwIfLost();
   } catch (error) {
-    // The callback itself may release, resign or downgrade.
+    // The callback itself may release, resign, downgrade or delete its node.
     if ((error as LostError).reason !== 'released') throw error;
   }
   return result;

@@ -3,7 +3,8 @@
 //
 //   <path>         holder and duration as JSON; the mtime is the start. Empty when released.
 //   <path>/clock   written to read the servers' time
-//   <path>/z-<n>   named after the czxid of <path>, whose versions start again if it is deleted and recreated
+//   <path>/z-<n>   named after the czxid of <path>, whose versions start again if it is deleted and recreated;
+//                  `release` deletes it, so that <path> can be deleted
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
@@ -122,17 +123,25 @@ export class HeldLease {
     try {
       await closeInTime(this.#zk, async (late) => {
         using stop = linkedTo(signal, late);
-        await retry(this.#zk, () => this.#clear(stop.signal), stop.signal);
+        await retry(this.#zk, () => this.#clear(this.#marker, stop.signal), stop.signal);
       });
     } catch (error) {
       if (!ZkError.is(error, 'BadVersion') && !ZkError.is(error, 'NoNode')) throw error;
     }
   }
 
-  async #clear(signal: AbortSignal): Promise<void> {
+  async #clear(marker: string | null, signal: AbortSignal): Promise<void> {
     // If the node was deleted, the next holder's may have the same version.
     if ((await this.#zk.exists(this.#path, { signal }))?.mzxid !== this.token) return;
-    await this.#zk.set(this.#path, '', { version: this.#version, signal });
+    const version = this.#version;
+    if (marker === null) return void (await this.#zk.set(this.#path, '', { version, signal }));
+    try {
+      await this.#zk.multi().set(this.#path, '', { version }).delete(marker).commit({ signal });
+    } catch (error) {
+      // The marker is gone, or the ACL forbids its deletion.
+      if (!ZkError.is(error) || error.path !== marker) throw error;
+      await this.#clear(null, signal);
+    }
   }
 
   #end(why: string): void {
@@ -254,9 +263,9 @@ function parse(text: string, path: string): Written | null {
 
 /**
  * An exclusive lease with a fixed duration. It stays held even if the process exits or its session expires. Useful for
- * periodic work that any one process may do.
+ * periodic work that any one process may do. The same `id` renews it, so such work needs a new one for each attempt.
  * @example
- * const held = await lease(zk, '/leases/report').tryAcquire(3_600_000);
+ * const held = await lease(zk, '/leases/report', { id: crypto.randomUUID() }).tryAcquire(3_600_000);
  * if (held !== null) await writeReport();
  */
 export const lease = (zk: Client, path: string, options: LeaseOptions = {}): Lease => new Lease(zk, path, options);

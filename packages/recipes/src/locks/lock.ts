@@ -108,18 +108,27 @@ export class Lock {
   }
 
   /**
-   * Runs `work` while holding the lock. Reentrant: a nested `run` on the same lock does not wait.
+   * Runs `work` while holding the lock. Reentrant: a nested `run` on the same lock does not wait, not even from a
+   * timer that `work` has started. Work that deletes the lock's node itself releases the lock.
    * @returns the result of `work`
    * @throws LostError when the lock is lost before `work` returns
    */
   async run<R>(work: (held: HeldLock) => Promise<R> | R, options: RunOptions = {}): Promise<R> {
-    const { signal } = checked('run', options, runChecks);
+    const run = (held: HeldLock): Promise<R> => runHolding(this.#zk, this.#key, held, () => unlessLost(held, work));
+    return await this.whileHeld(run, checked('run', options, runChecks));
+  }
+
+  /**
+   * Like `run`, for recipes whose writes are guarded: a committed result counts, even if the lock is lost by then.
+   * @internal
+   */
+  async whileHeld<R>(work: (held: HeldLock) => Promise<R>, options: RunOptions): Promise<R> {
+    const { signal } = options;
     signal?.throwIfAborted();
     const outer = heldHere(this.#zk, this.#key) as HeldLock | undefined;
-    const run = (held: HeldLock): Promise<R> => runHolding(this.#zk, this.#key, held, () => unlessLost(held, work));
-    if (outer !== undefined) return await run(outer);
+    if (outer !== undefined) return await runHolding(this.#zk, this.#key, outer, () => work(outer));
     await using turn = releasing(this.#zk, await this.acquire({ signal }), signal);
-    return await runCallback(this.#zk, this.path, options, () => run(turn.held));
+    return await runCallback(this.#zk, this.path, options, () => work(turn.held));
   }
 
   /** Lists the holder and all waiting processes, in order. */

@@ -37,11 +37,6 @@ export interface RwLockOptions extends LineOptions {
 
 type Kind = 'read' | 'write';
 
-interface Holding {
-  readonly kind: Kind;
-  readonly hold: Hold;
-}
-
 const known: Checks<RwLockOptions> = { ...contenderChecks, names: namesCheck };
 
 /** A read/write lock that this process holds for writing. */
@@ -108,6 +103,8 @@ export class HeldWrite extends Hold {
     }
   }
 }
+
+const kindOf = (held: Hold): Kind => (held instanceof HeldWrite ? 'write' : 'read');
 
 /** A lock for many readers or one writer, see `rwLock`. */
 export class RwLock {
@@ -208,18 +205,18 @@ export class RwLock {
     const { signal } = options;
     signal?.throwIfAborted();
     const outer = this.#heldHere();
-    const run = (held: Holding): Promise<R> => runHolding(this.#zk, this.#key, held, () => unlessLost(held.hold, work));
-    if (outer !== undefined && (kind === 'read' || outer.kind === 'write')) return await run(outer);
+    const run = (held: Hold): Promise<R> => runHolding(this.#zk, this.#key, held, () => unlessLost(held, work));
+    if (outer !== undefined && (kind === 'read' || kindOf(outer) === 'write')) return await run(outer);
     const acquiring = kind === 'read' ? this.acquireRead({ signal }) : this.acquireWrite({ signal });
     await using turn = releasing(this.#zk, await acquiring, signal);
-    return await runCallback(this.#zk, this.path, options, () => run({ kind, hold: turn.held }));
+    return await runCallback(this.#zk, this.path, options, () => run(turn.held));
   }
 
   #throwIfReentrant(kind: Kind): void {
     const outer = this.#heldHere();
     if (outer === undefined) return;
     throw new DeadlockError(
-      `${this.path} is held for ${outer.kind} by the calling code, so acquiring it for ${kind} could deadlock`,
+      `${this.path} is held for ${kindOf(outer)} by the calling code, so acquiring it for ${kind} could deadlock`,
     );
   }
 
@@ -227,8 +224,8 @@ export class RwLock {
     return `rw ${this.#zk.fullPath(this.path)}`;
   }
 
-  #heldHere(): Holding | undefined {
-    return heldHere(this.#zk, this.#key) as Holding | undefined;
+  #heldHere(): Hold | undefined {
+    return heldHere(this.#zk, this.#key);
   }
 }
 

@@ -4,7 +4,6 @@
 import { kinds } from '@corral/client/core';
 import type { Client, CreateOptions, DataInput, Multi, VersionOptions } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
-import { releasing } from '../kernel/cleanup.ts';
 import { ConflictError } from '../kernel/errors.ts';
 import { builtin } from '../kernel/identity.ts';
 import { aclChecks, checkRecipe } from '../kernel/options.ts';
@@ -105,8 +104,8 @@ export async function migrate(
   signal?.throwIfAborted();
   const recorded = await runCallback(zk, dir, options, () => Promise.all(steps.map(record)));
   if (options.dryRun === true) return describe(await missing(withRetries(zk), dir, recorded, signal));
-  await using turn = releasing(zk, await lock(zk, join(dir, 'lock'), { acl }).acquire({ signal }), signal);
-  return await apply(withRetries(zk), dir, recorded, turn.held, { acl, signal });
+  const mutex = lock(zk, join(dir, 'lock'), { acl });
+  return await mutex.whileHeld((held) => apply(withRetries(zk), dir, recorded, held, { acl, signal }), { signal });
 }
 
 async function apply(

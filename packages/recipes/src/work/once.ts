@@ -3,7 +3,7 @@
 
 import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
-import { awaitCleanup, releasing } from '../kernel/cleanup.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
 import { AmbiguousError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -14,7 +14,7 @@ import { runHolding } from '../kernel/reentrancy.ts';
 import { warn } from '../kernel/report.ts';
 import { retry } from '../kernel/retry.ts';
 import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
-import { runCallback, runChecks } from '../kernel/stop.ts';
+import { runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { isAmbiguous } from '../kernel/transient.ts';
 import { lock, lockKey } from '../locks/lock.ts';
@@ -90,13 +90,10 @@ export class Once {
         throw error;
       }
     };
-    const running = mutex.acquire({ signal }).then(async (held) => {
-      await using _turn = releasing(this.#zk, held, signal);
-      return await runCallback(this.#zk, mutex.path, options, async () => {
-        const late = await this.#stored(done, codec, signal);
-        return late === null ? await this.#work(name, done, held, unlessAborted, options) : late.value;
-      });
-    });
+    const running = mutex.whileHeld(async (held) => {
+      const late = await this.#stored(done, codec, signal);
+      return late === null ? await this.#work(name, done, held, unlessAborted, options) : late.value;
+    }, options);
     await awaitCleanup(this.#zk, running, givenUp.signal).finally(() => forget());
     givenUp.signal.throwIfAborted();
     return await running;
