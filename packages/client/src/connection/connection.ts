@@ -66,6 +66,7 @@ interface OpenLink {
 
 export class Connection {
   readonly machine: SessionMachine;
+  readonly requestBytesMax: number;
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #hosts: HostRound;
@@ -103,6 +104,7 @@ export class Connection {
     this.#transport = parts.transport;
     this.#clock = parts.clock;
     this.#listeners = parts.listeners;
+    this.requestBytesMax = parts.options.requestBytesMax;
     this.#replyBytesMax = parts.options.replyBytesMax;
     this.#tracer = parts.tracer;
     this.#sasl = parts.sasl;

@@ -127,6 +127,10 @@ export function toBytes(data: DataInput): Uint8Array | null {
   if (data === null || isBytes(data)) return data;
   throw new TypeError(`data must be text, bytes or null, not ${typeof data}`);
 }
+
+/** For data that is used after an `await`, when the caller may have reused its buffer. */
+export const copyOf = (data: DataInput): DataInput => (isBytes(data) ? new Uint8Array(data) : data);
+
 export const toText = (data: Uint8Array): string => decodeText(data, 0, data.length);
 
 export function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {

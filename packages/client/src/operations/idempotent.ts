@@ -4,7 +4,7 @@
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
 import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
-import { sameBytes, toBytes, toStat } from '../data/results.ts';
+import { sameBytes, toBytes, toStat, copyOf } from '../data/results.ts';
 import type { DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
@@ -30,6 +30,7 @@ export async function setData(view: View, path: string, data: DataInput, options
   const request = setRequest(view.root, path, data, options);
   const call = makeCall('setData', { request, path, map: ({ stat }) => toStat(stat) });
   if (options.idempotent !== true) return await view.connection.submit(call, options);
+  const sent = copyOf(data);
   const wasOurs = async (error: unknown, limit: () => CallOptions): Promise<Stat | null> => {
     if (options.needsProof === true || !ZkError.is(error, 'BadVersion')) return null;
     const { data: found, stat } = await view.connection.submit(readCall(request.path, path), {
@@ -38,7 +39,7 @@ export async function setData(view: View, path: string, data: DataInput, options
     });
     // The znode version that the write would have produced. Versions are 32 bits and wrap around.
     const next = (request.version + 1) | 0;
-    return stat.version === next && sameBytes(found, toBytes(data)) ? stat : null;
+    return stat.version === next && sameBytes(found, toBytes(sent)) ? stat : null;
   };
   return await repeated(view, call, options, wasOurs);
 }

@@ -1,9 +1,10 @@
 // Configuration that updates itself. An invalid value is reported, and the last valid one stays.
 
 import { ZkError, decodeData, kinds } from '@corral/client/core';
-import type { Client, Codec } from '@corral/client/core';
+import type { Client, Codec, DataInput } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
 import { Backoff } from '../kernel/backoff.ts';
+import { copyOf } from '../kernel/data.ts';
 import { toError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -46,6 +47,8 @@ export class Config<T> implements AsyncDisposable {
   readonly #zk: Client;
   readonly #codec: Codec<T>;
   readonly #options: ConfigOptions<T>;
+  /** Encoded at once, because the caller may reuse the value. The codec's error matters only if the node is missing. */
+  readonly #seed: Promise<DataInput> | null;
   readonly #task: BackgroundTask;
   #seen: Seen<T> | null = null;
   #invalidAt: bigint | null = null;
@@ -56,6 +59,9 @@ export class Config<T> implements AsyncDisposable {
     this.path = path;
     this.#codec = codec;
     this.#options = options;
+    const { seed } = options;
+    this.#seed = seed === undefined ? null : new Promise((resolve) => resolve(copyOf(codec.encode(seed))));
+    this.#seed?.catch(() => undefined);
     this.#task = new BackgroundTask(zk, path, async (waiter) => {
       if (await this.#refresh(waiter)) await waiter.wait();
     });
@@ -135,14 +141,14 @@ export class Config<T> implements AsyncDisposable {
     } catch (error) {
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
-    const { seed, acl = 'open' } = this.#options;
+    const { acl = 'open' } = this.#options;
     // The initial value `seed` is written only on the first read: a node deleted later is not created again.
-    if (seed === undefined || this.#seen !== null) {
+    if (this.#seed === null || this.#seen !== null) {
       return (await zk.exists(this.path, { watch: notify, signal })) === null;
     }
     try {
       const parents = { parents: 'container', parentsAcl: acl } as const;
-      await zk.create(this.path, this.#codec.encode(seed), { acl, ...parents, signal });
+      await zk.create(this.path, await this.#seed, { acl, ...parents, signal });
     } catch (error) {
       if (!ZkError.is(error, 'NodeExists') && !isTransient(error)) throw error;
     }

@@ -184,7 +184,7 @@ export class RateLimiter implements AsyncDisposable {
    */
   async #change(next: (bucket: Bucket) => number, inDoubt: 'again' | 'done', signal?: AbortSignal): Promise<void> {
     for (let round = 0; ; round++) {
-      const now = await this.#time.now();
+      const now = await this.#time.atLeast();
       const read = await this.#read(now, signal);
       const tokens = next(read.bucket);
       if (read.version !== null && tokens === read.bucket.tokens) return;

@@ -10,6 +10,7 @@ interface CallPolicy {
 }
 
 interface ClientInternals {
+  readonly requestBytesMax: number;
   withPolicy(policy: CallPolicy): Client;
   observeDeletes(observer: (paths: readonly string[], outcome: Promise<unknown>) => void): void;
 }

@@ -10,8 +10,7 @@ const freshMs = 60_000;
 
 interface Seen {
   readonly wall: number;
-  /** Client clock readings before and after the write that sampled the server's time (its mtime, `wall`). */
-  readonly before: number;
+  /** The client's clock when the reply with this mtime arrived. */
   readonly after: number;
 }
 
@@ -31,13 +30,7 @@ export class ServerTime {
     return new ServerTime(zk, () => touch(zk, path, options));
   }
 
-  /** Server time in milliseconds since 1970, accurate to the latency of one write. */
-  async now(): Promise<number> {
-    const { wall, before, after } = await this.#refresh();
-    return wall + (this.#zk.clock.now() - (before + after) / 2);
-  }
-
-  /** A lower bound of the server time. */
+  /** A lower bound of the server time, in milliseconds since 1970. It lags by the latency of one reply. */
   async atLeast(): Promise<number> {
     const { wall, after } = await this.#refresh();
     return wall + (this.#zk.clock.now() - after);
@@ -46,9 +39,8 @@ export class ServerTime {
   async #refresh(): Promise<Seen> {
     const { clock } = this.#zk;
     if (this.#seen === null || clock.now() - this.#seen.after > freshMs) {
-      const before = clock.now();
       const wall = (await this.#stamp()).mtime.getTime();
-      this.#seen = { wall, before, after: clock.now() };
+      this.#seen = { wall, after: clock.now() };
     }
     return this.#seen;
   }

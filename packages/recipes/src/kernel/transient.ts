@@ -45,3 +45,7 @@ export const wasNotApplied = (error: unknown): boolean =>
 
 /** True if a compare-and-set was not applied, and may succeed after the node is read again. */
 export const isLostRace = (error: unknown): boolean => isRace(error) || wasNotApplied(error);
+
+/** True if a valid write has met a quota or the limit of the tree. It may succeed once other nodes are deleted. */
+export const lacksRoom = (error: unknown): boolean =>
+  ZkError.is(error, 'QuotaExceeded') || ZkError.is(error, 'BadArguments');

@@ -15,6 +15,7 @@ import { withoutTimeout } from '../kernel/scopes.ts';
 import { withOutageTimeout } from '../kernel/timeouts.ts';
 import { isRace, isTransient } from '../kernel/transient.ts';
 import type { Waiter } from '../kernel/waiter.ts';
+import { NodeData } from './node-data.ts';
 
 /** Options of `persistentNode`. */
 export interface PersistentNodeOptions extends AclOption {
@@ -51,9 +52,7 @@ export class PersistentNode implements AsyncDisposable {
   #backoff: Backoff;
   #path: string;
   #isNamed: boolean;
-  #wanted: DataInput;
-  /** Last known data of the node; undefined while our session does not own the node. */
-  #written: DataInput | undefined;
+  readonly #data: NodeData;
 
   /** @internal */
   constructor(zk: Client, path: string, data: DataInput, options: PersistentNodeOptions = {}) {
@@ -63,7 +62,7 @@ export class PersistentNode implements AsyncDisposable {
     this.#path = path;
     this.#isNamed = options.mode !== 'ephemeralSequential';
     this.#options = options;
-    this.#wanted = data;
+    this.#data = new NodeData(data);
     this.#backoff = new Backoff(zk);
     this.#task = new BackgroundTask(zk, path, async (waiter) => {
       if (!(await this.#step(waiter))) return;
@@ -82,14 +81,14 @@ export class PersistentNode implements AsyncDisposable {
 
   /** True if the node exists, as far as this client knows. */
   get exists(): boolean {
-    return this.#written !== undefined;
+    return this.#data.written !== undefined;
   }
 
-  /** Replaces the data, also for later sessions. Resolves when the node has it. */
+  /** Replaces the data, also for later sessions. Resolves when the node has it. If it is refused, the old data stays. */
   async set(data: DataInput, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('set', options);
     signal?.throwIfAborted();
-    this.#wanted = data;
+    this.#data.want(data);
     this.#task.wake();
     await withOutageTimeout(this.#caller, this.#path, signal, (inner) => this.#untilWritten(inner));
   }
@@ -112,7 +111,7 @@ export class PersistentNode implements AsyncDisposable {
 
   async #delete(): Promise<void> {
     await this.#task.end();
-    this.#written = undefined;
+    this.#data.forget();
     const pin = this.#zk.session?.id;
     if (pin === undefined) return;
     await repeatWhileOurs(this.#zk, async () => {
@@ -126,7 +125,7 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
-    const poll = (): true[] => (this.#written === this.#wanted ? [true] : []);
+    const poll = this.#data.poller();
     for await (const _ of this.#task.notifier.each(this.#zk, this.#path, signal, poll)) return;
     throw new ConflictError(`the persistent node ${this.#path} was closed before its data was written`);
   }
@@ -139,7 +138,7 @@ export class PersistentNode implements AsyncDisposable {
       const session = this.#zk.session?.id;
       const stat = await this.#zk.exists(this.#path, { signal, watch: waiter.notify });
       if (stat !== null && this.#isOurs(stat)) return await this.#keep(stat, signal);
-      this.#written = undefined;
+      this.#data.forget();
       if (stat === null) await this.#create(session, signal);
       else if (this.#sessions.has(stat.ephemeralOwner) || this.#options.onConflict === 'takeOver') {
         await this.#replace(stat, signal);
@@ -155,42 +154,58 @@ export class PersistentNode implements AsyncDisposable {
 
   /** Creates a sequential node for the first time, which determines its name. */
   async #name(signal: AbortSignal): Promise<boolean> {
-    const spec = { dir: parentOf(this.#path), base: nameOf(this.#path), data: this.#wanted, acl: this.#options.acl };
-    const data = this.#wanted;
+    const spec = {
+      dir: parentOf(this.#path),
+      base: nameOf(this.#path),
+      data: this.#data.wanted,
+      acl: this.#options.acl,
+    };
+    const data = this.#data.wanted;
     const own = await createOwn(this.#zk, { ...spec, mode: 'ephemeralSequential' }, signal);
     this.#path = own.path;
     this.#isNamed = true;
     this.#sessions.add(own.session);
-    this.#written = data;
+    this.#data.wrote(data);
     return false;
   }
 
   async #keep(stat: Stat, signal: AbortSignal): Promise<boolean> {
-    if (this.#written === this.#wanted) return true;
-    const data = this.#wanted;
-    this.#written = undefined;
-    await this.#zk.set(this.#path, data, { pin: stat.ephemeralOwner, signal });
-    this.#written = data;
+    if (this.#data.isCurrent) return true;
+    await this.#write((data) => this.#zk.set(this.#path, data, { pin: stat.ephemeralOwner, signal }));
     return false;
   }
 
   async #create(session: bigint | undefined, signal: AbortSignal): Promise<void> {
-    const data = this.#wanted;
     const { acl = 'open' } = this.#options;
     if (session !== undefined) this.#sessions.add(session);
     const options = { mode: 'ephemeral', acl, parents: 'container', parentsAcl: acl, signal } as const;
-    const { stat } = await this.#zk.create(this.#path, data, options);
-    this.#sessions.add(stat.ephemeralOwner);
-    this.#written = data;
+    await this.#write(async (data) => {
+      const { stat } = await this.#zk.create(this.#path, data, options);
+      this.#sessions.add(stat.ephemeralOwner);
+    });
   }
 
   async #replace({ version }: Stat, signal: AbortSignal): Promise<void> {
-    const data = this.#wanted;
     const { acl = 'open' } = this.#options;
     const tx = this.#zk.multi().delete(this.#path, { version });
-    const [, { stat }] = await tx.create(this.#path, data, { mode: 'ephemeral', acl }).commit({ signal });
-    this.#sessions.add(stat.ephemeralOwner);
-    this.#written = data;
+    await this.#write(async (data) => {
+      const [, { stat }] = await tx.create(this.#path, data, { mode: 'ephemeral', acl }).commit({ signal });
+      this.#sessions.add(stat.ephemeralOwner);
+    });
+  }
+
+  async #write(send: (data: DataInput) => Promise<unknown>): Promise<void> {
+    const { wanted, written } = this.#data;
+    this.#data.forget();
+    try {
+      await send(wanted);
+      this.#data.wrote(wanted);
+    } catch (error) {
+      if (isTransient(error) || isRace(error)) throw error;
+      this.#data.refused(wanted, error);
+      if (written !== undefined) this.#data.wrote(written);
+      this.#task.notifier.notify();
+    }
   }
 
   #isOurs({ ephemeralOwner }: Stat): boolean {

@@ -15,6 +15,7 @@ import { retry } from '../kernel/retry.ts';
 import { withoutTimeout } from '../kernel/scopes.ts';
 import { withOutageTimeout } from '../kernel/timeouts.ts';
 import type { Waiter } from '../kernel/waiter.ts';
+import { NodeData } from './node-data.ts';
 
 /** Options of `persistentTtlNode`. */
 export interface PersistentTtlNodeOptions extends AclOption {
@@ -37,8 +38,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   readonly #task: BackgroundTask;
   readonly #touch: string;
   readonly #remove = closingOnce(() => closeInTime(this.#caller, (signal) => this.#delete(signal)));
-  #wanted: DataInput;
-  #written: DataInput | undefined;
+  readonly #data: NodeData;
 
   /** @internal */
   constructor(zk: Client, path: string, data: DataInput, options: PersistentTtlNodeOptions) {
@@ -48,7 +48,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     this.path = path;
     this.#touch = join(path, 'touch');
     this.#options = options;
-    this.#wanted = data;
+    this.#data = new NodeData(data);
     this.#task = new BackgroundTask(zk, path, (waiter) => this.#step(waiter));
     this.ready = this.#untilWritten(undefined);
     this.ready.catch(() => undefined);
@@ -58,7 +58,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   async set(data: DataInput, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('set', options);
     signal?.throwIfAborted();
-    this.#wanted = data;
+    this.#data.want(data);
     this.#task.wake();
     await withOutageTimeout(this.#caller, this.path, signal, (inner) => this.#untilWritten(inner));
   }
@@ -86,18 +86,24 @@ export class PersistentTtlNode implements AsyncDisposable {
   }
 
   async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
-    const poll = (): true[] => (this.#written === this.#wanted ? [true] : []);
+    const poll = this.#data.poller();
     for await (const _ of this.#task.notifier.each(this.#zk, this.path, signal, poll)) return;
     throw new Error(`the TTL node ${this.path} was closed before its data was written`);
   }
 
   async #step(waiter: Waiter): Promise<void> {
-    const data = this.#wanted;
-    await retry(this.#zk, () => this.#keep(data, waiter.signal), waiter.signal);
-    this.#written = data;
+    const data = this.#data.wanted;
+    try {
+      await retry(this.#zk, () => this.#keep(data, waiter.signal), waiter.signal);
+      this.#data.wrote(data);
+    } catch (error) {
+      this.#data.refused(data, error);
+      // The TTL was not refreshed either.
+      waiter.notify();
+    }
     this.#task.notifier.notify();
     const cancel = waiter.notifyAfter(this.#options.ttl / 2);
-    if (this.#written === this.#wanted) await waiter.wait();
+    if (this.#data.isCurrent) await waiter.wait();
     cancel();
   }
 
@@ -107,7 +113,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     for (;;) {
       try {
         const tx = this.#zk.multi().set(this.#touch, '');
-        if (this.#written !== data) tx.set(this.path, data);
+        if (this.#data.written !== data) tx.set(this.path, data);
         await tx.commit({ signal });
         return;
       } catch (error) {
@@ -124,7 +130,7 @@ export class PersistentTtlNode implements AsyncDisposable {
             { acl, signal },
           );
         }
-        this.#written = undefined;
+        this.#data.forget();
       } catch (error) {
         if (!ZkError.is(error, 'NodeExists') && !ZkError.is(error, 'NoNode')) throw error;
       }

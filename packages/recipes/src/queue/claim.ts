@@ -92,20 +92,19 @@ export class Claim {
     return this.#finish(() => this.#commit((tx) => tx.set(this.path, data, { version })));
   }
 
-  /** Returns the item after a failed attempt, or makes it a dead letter. */
+  /** Returns the item after a failed attempt, or makes it a dead letter. An interrupted attempt does not count. */
   requeue(delay: number, error: string | null): Promise<void> {
     return this.#finish(async () => {
-      const { item, context } = this;
-      const isDelayed = delay > 0 && item.envelope.attempts < context.maxAttempts;
+      const stored = this.item.envelope;
+      const envelope = this.mayBeUnfinished ? { ...stored, attempts: stored.attempts - 1 } : stored;
+      const isDelayed = delay > 0 && envelope.attempts < this.context.maxAttempts;
       const due = isDelayed ? (await this.#now()) + delay : 0;
       try {
-        await this.#commit((tx) =>
-          this.#putBack(tx, error === null ? item.envelope : { ...item.envelope, error }, due),
-        );
+        await this.#commit((tx) => this.#putBack(tx, error === null ? envelope : { ...envelope, error }, due));
       } catch (thrown) {
         if (!ZkError.is(thrown, 'TooLarge')) throw thrown;
         // The item leaves no room for the error's text.
-        await this.#commit((tx) => this.#putBack(tx, { ...item.envelope, error: null }, due));
+        await this.#commit((tx) => this.#putBack(tx, { ...envelope, error: null }, due));
       }
     });
   }

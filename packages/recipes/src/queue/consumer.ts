@@ -6,8 +6,9 @@ import type { Data } from '@corral/client/core';
 import { delayAfter, requestRetries } from '../kernel/backoff.ts';
 import { WatchedChildren } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
-import { isRace, isTransient } from '../kernel/transient.ts';
-import { Waiter, abortable } from '../kernel/waiter.ts';
+import { warn, warnRetrying } from '../kernel/report.ts';
+import { isRace, isTransient, lacksRoom } from '../kernel/transient.ts';
+import { Waiter, abortable, pause } from '../kernel/waiter.ts';
 import { Backlog } from './backlog.ts';
 import type { Candidate } from './backlog.ts';
 import { claimItem } from './claim.ts';
@@ -17,6 +18,7 @@ import type { Claim, QueueContext } from './claim.ts';
 const spreadMax = 100;
 const spreadPerConflict = 4;
 const spreadDecay = 0.98;
+const roomPauseMs = 1000;
 
 export class Consumer implements AsyncDisposable {
   readonly #context: QueueContext;
@@ -79,13 +81,12 @@ export class Consumer implements AsyncDisposable {
       claim = await claimItem(this.#context, dir, name, await this.#read(dir, name), this.#waiter.signal);
       this.#contention *= spreadDecay;
     } catch (error) {
-      if (!isRace(error) && !isTransient(error)) throw error;
-      // The item is still listed after an earlier failure, so a parent node may be missing.
-      const { zk, layout, acl } = this.#context;
-      if (ZkError.is(error, 'NoNode') && this.#parked.has(name)) await layout.create(zk, acl, this.#waiter);
-      if (isRace(error)) {
-        this.#contention = Math.min(spreadMax - 1, this.#contention + spreadPerConflict);
+      if (ZkError.is(error, 'TooLarge')) {
+        // A producer with a higher limit has put it. It stays out of the backlog until it changes.
+        warn(`${join(dir, name)} stays in the queue, because this consumer cannot claim it`, error);
+        return null;
       }
+      await this.#recover(name, error);
     } finally {
       this.#claiming.delete(name);
     }
@@ -97,6 +98,20 @@ export class Consumer implements AsyncDisposable {
     this.#waiter[Symbol.dispose]();
     for (const { cancel } of this.#parked.values()) cancel();
     await Promise.all([...this.#items, this.#taken].map((directory) => directory[Symbol.asyncDispose]()));
+  }
+
+  /** Prepares the next attempt after a failed claim, or throws a permanent error. */
+  async #recover(name: string, error: unknown): Promise<void> {
+    const { zk, layout, acl } = this.#context;
+    if (isRace(error)) {
+      this.#contention = Math.min(spreadMax - 1, this.#contention + spreadPerConflict);
+      // The item is still listed after an earlier failure, so a parent node may be missing.
+      if (ZkError.is(error, 'NoNode') && this.#parked.has(name)) await layout.create(zk, acl, this.#waiter);
+    } else if (lacksRoom(error)) {
+      // Only consumers make room, so they must not end.
+      warnRetrying(zk, error);
+      await pause(zk, roomPauseMs, this.#waiter.signal);
+    } else if (!isTransient(error)) throw error;
   }
 
   /** Reads an item. Without competition it also reads the next one, which saves that a round trip. */

@@ -81,7 +81,7 @@ export class Message<T> {
   /** Returns the item to the queue. After too many deliveries, it becomes a dead letter. */
   async nack(options: NackOptions = {}): Promise<void> {
     const { delay = 0 } = checked('nack', options, nackChecks);
-    await (delay === 0 && this.#claim.mayBeUnfinished ? this.#claim.release() : this.#claim.requeue(delay, null));
+    await this.#claim.requeue(delay, null);
   }
 
   /** Like `nack`, but delays the item by the queue's backoff, and stores the error for its dead letter. */

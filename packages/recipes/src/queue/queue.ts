@@ -28,6 +28,7 @@ import { abortable, linkedTo } from '../kernel/waiter.ts';
 import type { QueueContext } from './claim.ts';
 import { deadNames, readDeadLetters, reviveDeadLetter } from './dead-letters.ts';
 import type { DeadLetter } from './dead-letters.ts';
+import { checkItemSizes } from './item-size.ts';
 import { encodeEnvelope, isPriority, itemBase, keyName, parseItem } from './item.ts';
 import { QueueLayout } from './layout.ts';
 import type { Message } from './message.ts';
@@ -70,7 +71,7 @@ export interface QueueOptions<T> extends AclOption, HoldOptions, WorkerOptions<T
    */
   readonly maxAttempts?: number | undefined;
   /**
-   * Largest number of items in one shard. Further ones are refused with a QueueFullError.
+   * Largest number of items in one shard. Further ones are refused with a QueueFullError. Concurrent puts can exceed it.
    * @default 10_000
    */
   readonly maxItems?: number | undefined;
@@ -176,7 +177,7 @@ export class Queue<T> {
     const inBackground = withoutTimeout(zk);
     const time = ServerTime.at(inBackground, this.#layout.producers, options);
     const { acl = 'open', maxAttempts = defaults.maxAttempts, onSuspend } = options;
-    this.#context = { zk: inBackground, layout: this.#layout, acl, maxAttempts, onSuspend, now: () => time.now() };
+    this.#context = { zk: inBackground, layout: this.#layout, acl, maxAttempts, onSuspend, now: () => time.atLeast() };
   }
 
   /**
@@ -204,7 +205,8 @@ export class Queue<T> {
     const data = values.map((value) =>
       encodeEnvelope({ attempts: 0, key, error: null, payload: this.#codec.encode(value) }),
     );
-    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
+    checkItemSizes(this.#context, data, key);
+    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.atLeast(), signal)) + delay : 0);
     const path = join(await this.#pickShard(data.length, signal), protectedName(this.#zk.clock.uuid(), base));
     const fill = (tx: Multi): void => {
       if (key !== null) tx.create(join(layout.keys, keyName(key)), '', { acl });

@@ -4,6 +4,7 @@
 import { kinds } from '@corral/client/core';
 import type { Client, CreateOptions, DataInput, Multi, VersionOptions } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
+import { copyOf } from '../kernel/data.ts';
 import { ConflictError } from '../kernel/errors.ts';
 import { builtin } from '../kernel/identity.ts';
 import { aclChecks, checkRecipe } from '../kernel/options.ts';
@@ -175,10 +176,14 @@ async function record({ id, build }: MigrationStep): Promise<Recorded> {
     return builder;
   };
   const builder: StepBuilder = {
-    create: (path, data = '', options = {}) =>
-      add(['create', path, data, options], `create ${path}`, (tx) => tx.create(path, data, options)),
-    set: (path, data, options = {}) =>
-      add(['set', path, data, options], `set ${path}`, (tx) => tx.set(path, data, options)),
+    create: (path, given = '', options = {}) => {
+      const data = copyOf(given);
+      return add(['create', path, given, options], `create ${path}`, (tx) => tx.create(path, data, options));
+    },
+    set: (path, given, options = {}) => {
+      const data = copyOf(given);
+      return add(['set', path, given, options], `set ${path}`, (tx) => tx.set(path, data, options));
+    },
     delete: (path, options = {}) => add(['delete', path, options], `delete ${path}`, (tx) => tx.delete(path, options)),
     check: (path, version) => add(['check', path, version], `check ${path}`, (tx) => tx.check(path, version)),
   };

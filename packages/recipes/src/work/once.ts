@@ -1,9 +1,10 @@
 // Runs work once per key, under a lock, and stores its result. A marker node exists from the start of the work until
 // the result is stored, so the next caller can detect a crash in between.
 
-import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
-import type { Client, Codec } from '@corral/client/core';
+import { ZkError, decodeData, json, kinds, onAbort, warnOnce } from '@corral/client/core';
+import type { Client, Codec, DataInput } from '@corral/client/core';
 import { awaitCleanup } from '../kernel/cleanup.ts';
+import { copyOf } from '../kernel/data.ts';
 import { AmbiguousError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -23,7 +24,7 @@ import type { HeldLock } from '../locks/lock.ts';
 /** Options of `once(…).do`. */
 export interface OnceOptions<R> extends RunOptions {
   /**
-   * Milliseconds to keep the result.
+   * Milliseconds to keep the result. A server without `extendedTypesEnabled` keeps it for good, and `do` warns.
    * @default no limit
    */
   readonly ttl?: number | undefined;
@@ -37,6 +38,13 @@ export interface OnceOptions<R> extends RunOptions {
    * @default json()
    */
   readonly codec?: Codec<R> | undefined;
+}
+
+/** An encoded result, its path, and that of the marker which it replaces. */
+interface Finished {
+  readonly data: DataInput;
+  readonly done: string;
+  readonly begun: string;
 }
 
 const resultBytesMax = 64 * 1024;
@@ -122,9 +130,15 @@ export class Once {
       throw error;
     }
     // Store no data if `work` returned undefined, which codecs cannot encode.
-    const data = result === undefined ? null : codec.encode(result);
+    const data = result === undefined ? null : copyOf(codec.encode(result));
     if (data !== null && data.length > resultBytesMax)
       throw new RangeError(`cannot store a result of ${data.length} bytes: the limit is ${resultBytesMax} bytes`);
+    await this.#store({ done, begun, data }, held, ttl);
+    return result;
+  }
+
+  async #store(result: Finished, held: HeldLock, ttl?: number): Promise<void> {
+    const { done, begun, data } = result;
     const { acl = 'open' } = this.#options;
     const mode = ttl === undefined ? { acl } : ({ acl, mode: 'ttl', ttl } as const);
     // Keep trying to store the result for as long as the lock is held.
@@ -139,11 +153,14 @@ export class Once {
     try {
       await retry(zk, store);
     } catch (error) {
+      if (ttl !== undefined && ZkError.is(error, 'Unimplemented')) {
+        warnOnce('once keeps its results without a ttl, because the server does not have extendedTypesEnabled=true');
+        return await this.#store(result, held);
+      }
       if (!ZkError.is(error, 'NodeExists')) throw error;
       // The stored result is that of our first attempt only if no other process has had the lock.
       if (!(await held.verify())) held.throwIfLost();
     }
-    return result;
   }
 
   /** Creates the in-progress marker node. If another caller's marker exists, that caller's work was interrupted. */

@@ -1,0 +1,62 @@
+// The data that a persistent node should have, and the data that it has. A refused `set` fails alone: the node goes on
+// with its earlier data.
+
+import { ZkError } from '@corral/client/core';
+import type { DataInput } from '@corral/client/core';
+import { copyOf, isData } from '../kernel/data.ts';
+
+export class NodeData {
+  #wanted: DataInput;
+  /** Undefined while the node is missing, or its data is unknown. */
+  #written: DataInput | undefined;
+  /** The last data that a server has accepted. */
+  #accepted: DataInput | undefined;
+  #refusal: ZkError | null = null;
+
+  constructor(data: DataInput) {
+    this.#wanted = copyOf(data);
+  }
+
+  get wanted(): DataInput {
+    return this.#wanted;
+  }
+
+  get written(): DataInput | undefined {
+    return this.#written;
+  }
+
+  get isCurrent(): boolean {
+    return this.#written === this.#wanted;
+  }
+
+  want(data: unknown): void {
+    if (!isData(data)) throw new TypeError(`data must be text, bytes or null, not ${typeof data}`);
+    this.#wanted = copyOf(data);
+  }
+
+  wrote(data: DataInput): void {
+    this.#written = data;
+    this.#accepted = data;
+  }
+
+  forget(): void {
+    this.#written = undefined;
+  }
+
+  /** Handles a permanent error of an attempt to write `data`. Throws it if there is no earlier data to go on with. */
+  refused(data: DataInput, error: unknown): void {
+    if (this.#accepted === undefined || data === this.#accepted || !ZkError.is(error) || error.ambiguous) throw error;
+    if (data !== this.#wanted) return;
+    this.#wanted = this.#accepted;
+    this.#refusal = error;
+  }
+
+  /** For `Notifier.each`: has a result when the node is up to date, and throws if the wanted data is refused first. */
+  poller(): () => true[] {
+    const earlier = this.#refusal;
+    return () => {
+      if (this.#refusal !== null && this.#refusal !== earlier) throw this.#refusal;
+      return this.isCurrent ? [true] : [];
+    };
+  }
+}

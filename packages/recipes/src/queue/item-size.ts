@@ -1,0 +1,31 @@
+// The size limit of an item. Claiming, delaying and burying it each send it again, in a larger request than its put.
+
+import { ZkError } from '@corral/client/core';
+import { internalsOf } from '../kernel/client-internals.ts';
+import { join } from '../kernel/paths.ts';
+import type { QueueContext } from './claim.ts';
+import { keyName } from './item.ts';
+
+/** Upper bounds, in bytes: an item's name; an operation without its path, data and ACL; the rest of a request. */
+const nameBytes = 70;
+const operationBytes = 25;
+const requestBytes = 64;
+
+const encoder = new TextEncoder();
+const bytesOf = (text: string): number => encoder.encode(text).length;
+
+/** Throws TooLarge unless each item fits into the largest of those requests, which names it three times, and its key. */
+export function checkItemSizes(
+  { zk, layout, acl }: QueueContext,
+  items: readonly Uint8Array[],
+  key: string | null,
+): void {
+  const itemOperation = operationBytes + bytesOf(zk.fullPath(layout.items.at(-1)!)) + nameBytes;
+  const keyOperation = key === null ? 0 : operationBytes + bytesOf(zk.fullPath(join(layout.keys, keyName(key))));
+  const reserved = requestBytes + 3 * itemOperation + keyOperation + bytesOf(JSON.stringify(acl));
+  const bytesMax = internalsOf(zk).requestBytesMax - reserved;
+  const large = items.find(({ length }) => length > bytesMax);
+  if (large === undefined) return;
+  const message = `an item of ${large.length} bytes exceeds ${bytesMax}: maxRequestBytes, less ${reserved} bytes for its delivery`;
+  throw new ZkError('TooLarge', { op: 'multi', path: layout.root, message });
+}
