@@ -76,7 +76,7 @@ export class Group<T> {
    * Joins the group until the result is closed, also across sessions. Resolves when the other members can see it. If the id
    * is in use, it waits: the session of an earlier run of this program may still exist.
    */
-  async join(id: string, data: T, options: CallSignal = {}): Promise<PersistentNode> {
+  async join(id: string, data: T, options: CallSignal = {}): Promise<PersistentNode<T>> {
     const signal = signalOf('join', options);
     signal?.throwIfAborted();
     const asParty = this.#options.names === 'kazoo';
@@ -84,7 +84,8 @@ export class Group<T> {
       ? `${this.#zk.clock.uuid().replaceAll('-', '')}${partySuffix}`
       : childName('the id of a member', id);
     const bytes = asParty ? id : this.#codec.encode(data);
-    const node = new PersistentNode(this.#zk, join(this.path, name), bytes, { acl: this.#options.acl });
+    const codec = asParty ? undefined : this.#codec;
+    const node = new PersistentNode(this.#zk, join(this.path, name), bytes, { acl: this.#options.acl }, codec);
     try {
       await withOutageTimeout(this.#zk, node.path, signal, (inner) => abortable(node.ready, inner));
       return node;

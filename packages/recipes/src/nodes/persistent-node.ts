@@ -1,10 +1,11 @@
 // An ephemeral node that is created again whenever it disappears, also in later sessions. It always gets the latest data.
 
 import { kinds, ZkError } from '@corral/client/core';
-import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
+import type { Client, CreateMode, DataInput, Stat, Codec } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
 import { Backoff } from '../kernel/backoff.ts';
 import { closeInTime, closingOnce } from '../kernel/cleanup.ts';
+import { isData } from '../kernel/data.ts';
 import { ConflictError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -39,7 +40,7 @@ const known: Checks<PersistentNodeOptions> = {
 };
 
 /** An ephemeral node that outlasts sessions, see `persistentNode`. */
-export class PersistentNode implements AsyncDisposable {
+export class PersistentNode<T = never> implements AsyncDisposable {
   /** Resolves when the node exists for the first time; rejects when it cannot be created. */
   readonly ready: Promise<void>;
   /** Client with the caller's timeout. The background task uses `#zk`, which has none. */
@@ -52,16 +53,18 @@ export class PersistentNode implements AsyncDisposable {
   #backoff: Backoff;
   #path: string;
   #isNamed: boolean;
+  readonly #codec: Pick<Codec<T>, 'encode'> | undefined;
   readonly #data: NodeData;
 
   /** @internal */
-  constructor(zk: Client, path: string, data: DataInput, options: PersistentNodeOptions = {}) {
+  constructor(zk: Client, path: string, data: DataInput, options: PersistentNodeOptions = {}, codec?: Codec<T>) {
     checkRecipe('a persistent node', { zk, path, options }, known);
     this.#caller = zk;
     this.#zk = withoutTimeout(zk);
     this.#path = path;
     this.#isNamed = options.mode !== 'ephemeralSequential';
     this.#options = options;
+    this.#codec = codec;
     this.#data = new NodeData(data);
     this.#backoff = new Backoff(zk);
     this.#task = new BackgroundTask(zk, path, async (waiter) => {
@@ -84,11 +87,14 @@ export class PersistentNode implements AsyncDisposable {
     return this.#data.written !== undefined;
   }
 
-  /** Replaces the data, also for later sessions. Resolves when the node has it. If it is refused, the old data stays. */
-  async set(data: DataInput, options: CallSignal = {}): Promise<void> {
+  /**
+   * Replaces the data, also for later sessions. Resolves when the node has it. If it is refused, the old data stays.
+   * @param data text, bytes and null are stored as they are; the codec of a group encodes any other value
+   */
+  async set(data: DataInput | T, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('set', options);
     signal?.throwIfAborted();
-    this.#data.want(data);
+    this.#data.want(isData(data) || this.#codec === undefined ? data : this.#codec.encode(data));
     this.#task.wake();
     await withOutageTimeout(this.#caller, this.#path, signal, (inner) => this.#untilWritten(inner));
   }

@@ -7,7 +7,7 @@ import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Data, Multi, Stat } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
 import { stillAmbiguous } from '../kernel/errors.ts';
-import { abandon } from '../kernel/own-node.ts';
+import { abandon, removeOwn } from '../kernel/own-node.ts';
 import { join } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
 import { withRetries } from '../kernel/scopes.ts';
@@ -50,8 +50,9 @@ class Producer implements Disposable {
   readonly #zk: Client;
   readonly #layout: QueueLayout;
   readonly #id: string;
-  /** Creations and reads of the receipt. No put is sent meanwhile, or its number could vouch for a lost one. */
+  /** Other requests for the receipt. No put is sent meanwhile, or its number could vouch for a lost one. */
   readonly #pauses = new Set<Promise<unknown>>();
+  #running = 0;
   #last = 0;
   /** The receipt after the last put with a successful reply, and the later puts that may have been committed. */
   #confirmed: Stat | null = null;
@@ -69,6 +70,24 @@ class Producer implements Disposable {
   }
 
   async commit(put: Put): Promise<void> {
+    this.#running++;
+    try {
+      await this.#commit(put);
+    } catch (error) {
+      if (ZkError.is(error, 'QuotaExceeded') && this.#running === 1) this.#makeRoom();
+      throw error;
+    } finally {
+      this.#running--;
+    }
+  }
+
+  /** At a count quota, a consumer needs one node for its claim. The receipt can go while no put depends on it. */
+  #makeRoom(): void {
+    const receipt = this.#receipt(this.#zk, this.#layout);
+    if (receipt !== null) void this.#pauseFor(removeOwn(this.#zk, receipt));
+  }
+
+  async #commit(put: Put): Promise<void> {
     const { zk, layout, signal, fill } = put;
     const backoff = new Backoff(zk);
     for (let wasLost = false; ;) {

@@ -1,0 +1,118 @@
+// Recipes at the limits of a server: a refusal fails at most the call that caused it.
+
+import { json } from '@corral/client';
+import { startServer } from '@corral/testing';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { group, once, openConfig, persistentNode, persistentTtlNode, queue, services } from './index.ts';
+
+async function start(config = {}) {
+  const server = await startServer({ clock: 'virtual', leaks: 'ignore', config });
+  const warnings = [];
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(String(warning)));
+  onTestFinished(async () => {
+    await server.close();
+    spy.mockRestore();
+  });
+  return { server, clock: server.clock, zk: await server.connect({ maxRequestBytes: 4000 }), warnings };
+}
+
+async function workFor(clock, jobs, work) {
+  const stop = new AbortController();
+  const working = jobs.process(work, { drain: stop.signal, concurrency: 3, onError: () => undefined });
+  await clock.advance('2m');
+  stop.abort();
+  await clock.until(working);
+}
+
+test.each(['ThrottledOp', 'BadArguments'])('views retry a watch that gets %s, and warn once', async (error) => {
+  const { server, clock, zk, warnings } = await start();
+  await services(zk, '/services').register({ name: 'pay', id: 'one' });
+  const config = await openConfig(zk, '/config', json(), { seed: 1 });
+  for (const op of ['get', 'addWatch']) server.faults.inject({ op, times: 5, do: { error } });
+  const view = services(zk, '/services').of('pay');
+  await zk.set('/config', '2');
+  await clock.advance('30s');
+  expect([config.value, (await view.pick()).id]).toEqual([2, 'one']);
+  expect(warnings).toEqual([expect.stringContaining(error)]);
+});
+
+test('a view that has failed for good warns, rejects, and keeps its last list', async () => {
+  const { server, clock, zk, warnings } = await start();
+  const registration = await services(zk, '/services').register({ name: 'pay', id: 'one' });
+  const view = services(zk, '/services').of('pay');
+  await view.ready;
+  server.faults.inject({ op: 'get', do: { error: 'NoAuth' } });
+  await registration.update({ port: 1 });
+  await clock.advance('1s');
+  await expect(view.pick()).rejects.toThrow('NoAuth');
+  await expect(view.changes().next()).rejects.toThrow('NoAuth');
+  expect(view.instances()).toMatchObject([{ id: 'one' }]);
+  expect(warnings).toEqual([expect.stringContaining('/services/pay is no longer kept up to date')]);
+});
+
+test.each([
+  ['an ephemeral node', (zk) => persistentNode(zk, '/node', 'old')],
+  ['a TTL node', (zk) => persistentTtlNode(zk, '/node', 'old', { ttl: 10_000 })],
+])('%s outlasts a set that fails', async (_, open) => {
+  const { server, clock, zk } = await start();
+  const node = open(zk);
+  await node.ready;
+  await expect(node.set({})).rejects.toThrow(TypeError);
+  await expect(node.set('x'.repeat(5000))).rejects.toThrow('TooLarge');
+  await zk.deleteTree('/node');
+  await clock.advance('1m');
+  expect(await zk.getText('/node')).toBe('old');
+});
+
+test('a membership takes the same values as join', async () => {
+  const { zk } = await start();
+  const membership = await group(zk, '/workers').join('one', { cores: 4 });
+  await membership.set({ cores: 8 });
+  expect(await group(zk, '/workers').members()).toMatchObject([{ data: { cores: 8 } }]);
+});
+
+test('once keeps its result on a server without TTL nodes', async () => {
+  const { zk, warnings } = await start({ extendedTypesEnabled: false });
+  let runs = 0;
+  const call = () => once(zk, '/mails').do('a', () => ++runs, { ttl: 1000 });
+  expect([await call(), await call()]).toEqual([1, 1]);
+  expect(warnings).toEqual([expect.stringContaining('extendedTypesEnabled')]);
+});
+
+test.each([
+  ['/q', undefined],
+  [`/${'队'.repeat(100)}`, 'ü'.repeat(50)],
+])('the largest item can be retried, buried and revived (%#)', async (path, key) => {
+  const { clock, zk } = await start();
+  const jobs = queue(zk, path, { maxAttempts: 2 });
+  let size = 4000;
+  while (!(await jobs.put('x'.repeat(size), { key }).catch(() => false))) size--;
+  await workFor(clock, jobs, () => Promise.reject(new Error('failed')));
+  expect(await jobs.deadLetters()).toMatchObject([{ attempts: 2 }]);
+  expect(await jobs.reviveAll()).toBe(1);
+});
+
+test('a worker passes over an item that it cannot claim', async () => {
+  const { server, clock, zk, warnings } = await start();
+  await queue(await server.connect(), '/q').putAll(['x'.repeat(5000), 'small']);
+  const done = [];
+  await workFor(clock, queue(zk, '/q'), ({ value }) => done.push(value));
+  expect(done).toEqual(['small']);
+  expect(warnings).toEqual([expect.stringContaining('stays in the queue')]);
+});
+
+test('a queue that has reached a hard count quota can be drained', async () => {
+  const { clock, zk } = await start({ enforceQuota: true });
+  await zk.create('/q');
+  await zk.create('/zookeeper/quota/q/zookeeper_limits', 'count=-1,bytes=-1=;countHardLimit=12', {
+    parents: 'persistent',
+  });
+  await zk.create('/zookeeper/quota/q/zookeeper_stats', 'count=0,bytes=0');
+  const jobs = queue(zk, '/q');
+  for (let n = 0; n < 5; n++) await jobs.put(n);
+  await expect(jobs.put(5)).rejects.toThrow('QuotaExceeded');
+  const done = new Set();
+  await workFor(clock, jobs, ({ value }) => done.add(value));
+  expect(done).toEqual(new Set([0, 1, 2, 3, 4]));
+  expect(await jobs.put(5)).toBe(true);
+});
