@@ -54,7 +54,7 @@ test.each([
   ['an ephemeral node', (zk) => persistentNode(zk, '/node', 'old')],
   ['a TTL node', (zk) => persistentTtlNode(zk, '/node', 'old', { ttl: 10_000 })],
 ])('%s outlasts a set that fails', async (_, open) => {
-  const { server, clock, zk } = await start();
+  const { clock, zk } = await start();
   const node = open(zk);
   await node.ready;
   await expect(node.set({})).rejects.toThrow(TypeError);

@@ -71,6 +71,13 @@ export interface Defaults extends ScopeOptions {
   readonly policy?: CallPolicy | undefined;
 }
 
+/** What the recipes need beyond the public methods. */
+interface RecipeSupport {
+  readonly requestBytesMax: number;
+  readonly deleteObservers: Set<DeleteObserver>;
+  withPolicy(policy: CallPolicy): Client;
+}
+
 /**
  * A session with an ensemble, created by `connect` or `createClient`. The client reconnects automatically, and queues
  * calls while it is disconnected.
@@ -213,19 +220,13 @@ export class Client implements AsyncDisposable {
     return new Client(this.#shared, this.#view.root.below(path), { ...this.#defaults, callTimeout, idempotent });
   }
 
-  /** @internal Adding an observer again has no effect. */
-  observeDeletes(observer: DeleteObserver): void {
-    deleteObservers.add(observer);
-  }
-
-  /** @internal The option `maxRequestBytes`. */
-  get requestBytesMax(): number {
-    return this.#connection.requestBytesMax;
-  }
-
-  /** @internal A scope for recipes. */
-  withPolicy(policy: CallPolicy): Client {
-    return new Client(this.#shared, this.#view.root, { ...this.#defaults, policy });
+  /** @internal */
+  get forRecipes(): RecipeSupport {
+    return {
+      requestBytesMax: this.#connection.requestBytesMax,
+      deleteObservers,
+      withPolicy: (policy) => new Client(this.#shared, this.#view.root, { ...this.#defaults, policy }),
+    };
   }
 
   /**

@@ -112,26 +112,20 @@ describe('update', () => {
     expect(await lost).toMatchObject({ code: 'BadVersion', ambiguous: false });
   });
 
-  it('applies once after a lost reply, or fails as ambiguous', async () => {
+  it('takes equal bytes for its own write only if it is declared idempotent', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/n', '1');
     let cut = true;
     tree.fault = ({ op }) => (op === 'setData' && cut ? ((cut = false), 'cut after') : undefined);
-    const once = client.update('/n', json<number>(), (n) => n + 1);
+    const once = client.update('/n', json<number>(), (n) => n + 1, { idempotent: true });
     await clock.advance(1000);
     expect([(await once).data, tree.text('/n')]).toEqual([2, '2']);
 
     cut = true;
-    tree.fault = ({ op }) => {
-      if (op !== 'setData' || !cut) return undefined;
-      cut = false;
-      queueMicrotask(() => tree.write('/n', '7'));
-      return 'cut after';
-    };
     const doubtful = rejection(client.update('/n', json<number>(), (n) => n + 1));
     await clock.advance(1000);
     expect(await doubtful).toMatchObject({ code: 'BadVersion', ambiguous: true });
-    expect(tree.text('/n')).toBe('7');
+    expect(tree.text('/n')).toBe('3');
   });
 });
 

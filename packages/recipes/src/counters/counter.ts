@@ -16,7 +16,7 @@ import { withRetries } from '../kernel/scopes.ts';
 import { timedOut, withOutageTimeout } from '../kernel/timeouts.ts';
 import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
 import { pause } from '../kernel/waiter.ts';
-import { lock } from '../locks/lock.ts';
+import { lock, whileHeld } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
 /** Options of a counter. */
@@ -145,7 +145,8 @@ export class Counter {
         if (change !== null && change !== 'locked') return change;
       }
     };
-    return await lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl }).whileHeld(insist, { signal });
+    const mutex = lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl });
+    return await whileHeld(this.#zk, mutex, insist, { signal });
   }
 
   /** Tries one compare-and-set. Returns null to retry, or `locked` if the retry must hold the counter's lock. */

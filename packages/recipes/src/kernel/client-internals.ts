@@ -12,14 +12,15 @@ interface CallPolicy {
 interface ClientInternals {
   readonly requestBytesMax: number;
   withPolicy(policy: CallPolicy): Client;
-  observeDeletes(observer: (paths: readonly string[], outcome: Promise<unknown>) => void): void;
+  readonly deleteObservers: Set<(paths: readonly string[], outcome: Promise<unknown>) => void>;
 }
 
 interface Conditional<T> {
   onlyIf(path: string, version: number | 'any'): T;
 }
 
-export const internalsOf = (zk: Client): ClientInternals => zk as unknown as ClientInternals;
+export const internalsOf = (zk: Client): ClientInternals =>
+  (zk as unknown as { forRecipes: ClientInternals }).forRecipes;
 
 /** A second check for a `guard`, which may add only one result to its transaction. */
 export const onlyIf = <R extends unknown[]>(tx: Multi<R>, path: string, version: number | 'any'): Multi<R> =>

@@ -60,7 +60,7 @@ function onDelete(paths: readonly string[], outcome: Promise<unknown>): void {
 
 /** Runs `work` as the holder of `key`. Also waits for nested calls that it did not await, since they rely on the lock. */
 export async function runHolding<R>(zk: Client, key: string, held: Hold, work: () => Promise<R> | R): Promise<R> {
-  internalsOf(zk).observeDeletes(onDelete);
+  internalsOf(zk).deleteObservers.add(onDelete);
   const outer = frameOf(zk, key);
   const frame: Frame = { zk, key, held, nested: new Set(), isOpen: true };
   const run = async (): Promise<R> => {

@@ -1,5 +1,6 @@
 // The behavior of a lock without faults: exclusion, re-entrance, and the information for other processes.
 
+import { AsyncResource } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DeadlockError, LostError } from '../kernel/errors.ts';
 import { setAsyncStorage } from '../kernel/reentrancy.ts';
@@ -34,8 +35,9 @@ describe('a lock', () => {
 
   it('is not entered again once it is lost', async () => {
     const { zk } = stage;
+    const deleteFromOutside = AsyncResource.bind((path) => stage.other.delete(path));
     const outer = lock(zk, '/l').run(async (held) => {
-      await stage.other.delete(held.path);
+      await deleteFromOutside(held.path);
       await stage.server.clock.settle();
       await expect(lock(zk, '/l').run(() => expect.unreachable())).rejects.toBeInstanceOf(LostError);
     });

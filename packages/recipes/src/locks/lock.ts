@@ -115,20 +115,7 @@ export class Lock {
    */
   async run<R>(work: (held: HeldLock) => Promise<R> | R, options: RunOptions = {}): Promise<R> {
     const run = (held: HeldLock): Promise<R> => runHolding(this.#zk, this.#key, held, () => unlessLost(held, work));
-    return await this.whileHeld(run, checked('run', options, runChecks));
-  }
-
-  /**
-   * Like `run`, for recipes whose writes are guarded: a committed result counts, even if the lock is lost by then.
-   * @internal
-   */
-  async whileHeld<R>(work: (held: HeldLock) => Promise<R>, options: RunOptions): Promise<R> {
-    const { signal } = options;
-    signal?.throwIfAborted();
-    const outer = heldHere(this.#zk, this.#key) as HeldLock | undefined;
-    if (outer !== undefined) return await runHolding(this.#zk, this.#key, outer, () => work(outer));
-    await using turn = releasing(this.#zk, await this.acquire({ signal }), signal);
-    return await runCallback(this.#zk, this.path, options, () => work(turn.held));
+    return await whileHeld(this.#zk, this, run, checked('run', options, runChecks));
   }
 
   /** Lists the holder and all waiting processes, in order. */
@@ -159,6 +146,22 @@ export class Lock {
     if (heldHere(this.#zk, this.#key) === undefined) return;
     throw new DeadlockError(`${this.path} is already held by the calling code: use run(), which is reentrant`);
   }
+}
+
+/** Like `run`, for recipes whose writes are guarded: a committed result counts, even if the lock is lost by then. */
+export async function whileHeld<R>(
+  zk: Client,
+  mutex: Lock,
+  work: (held: HeldLock) => Promise<R>,
+  options: RunOptions,
+): Promise<R> {
+  const { signal } = options;
+  signal?.throwIfAborted();
+  const key = lockKey(zk, mutex.path);
+  const outer = heldHere(zk, key) as HeldLock | undefined;
+  if (outer !== undefined) return await runHolding(zk, key, outer, () => work(outer));
+  await using turn = releasing(zk, await mutex.acquire({ signal }), signal);
+  return await runCallback(zk, mutex.path, options, () => work(turn.held));
 }
 
 /**

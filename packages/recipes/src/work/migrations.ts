@@ -16,7 +16,7 @@ import { withRetries } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { isRace } from '../kernel/transient.ts';
-import { lock } from '../locks/lock.ts';
+import { lock, whileHeld } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
 import type NodeCrypto from 'node:crypto';
@@ -106,7 +106,7 @@ export async function migrate(
   const recorded = await runCallback(zk, dir, options, () => Promise.all(steps.map(record)));
   if (options.dryRun === true) return describe(await missing(withRetries(zk), dir, recorded, signal));
   const mutex = lock(zk, join(dir, 'lock'), { acl });
-  return await mutex.whileHeld((held) => apply(withRetries(zk), dir, recorded, held, { acl, signal }), { signal });
+  return await whileHeld(zk, mutex, (held) => apply(withRetries(zk), dir, recorded, held, { acl, signal }), { signal });
 }
 
 async function apply(

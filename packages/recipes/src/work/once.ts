@@ -18,7 +18,7 @@ import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { isAmbiguous } from '../kernel/transient.ts';
-import { lock, lockKey } from '../locks/lock.ts';
+import { lock, lockKey, whileHeld } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
 /** Options of `once(…).do`. */
@@ -98,10 +98,11 @@ export class Once {
         throw error;
       }
     };
-    const running = mutex.whileHeld(async (held) => {
+    const unlessStored = async (held: HeldLock): Promise<R> => {
       const late = await this.#stored(done, codec, signal);
       return late === null ? await this.#work(name, done, held, unlessAborted, options) : late.value;
-    }, options);
+    };
+    const running = whileHeld(this.#zk, mutex, unlessStored, options);
     await awaitCleanup(this.#zk, running, givenUp.signal).finally(() => forget());
     givenUp.signal.throwIfAborted();
     return await running;
