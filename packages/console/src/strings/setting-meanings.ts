@@ -23,6 +23,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   clientPort: '客户端端口。',
   clientPortAddress: '客户端端口绑定的地址。',
   secureClientPort: 'TLS 客户端端口；未设置 clientPort 时只开放此端口。它也可以写在 server.N 中。',
+  'java.net.preferIPv4Stack': '主机名和默认地址只绑定 IPv4。',
   secureClientPortAddress: 'TLS 端口绑定的地址。',
   'client.portUnification': 'clientPort 同时接受 TLS 连接。',
   clientPortListenBacklog: '等待 accept 的连接队列长度；-1 表示使用系统默认值。',

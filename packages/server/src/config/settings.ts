@@ -53,6 +53,12 @@ const network = {
   secureClientPortAddress: cfg('secureClientPortAddress', address, undefined, 'Address of the TLS port.', {
     fallbackText: 'all addresses',
   }),
+  isIpv4Only: plain(
+    'java.net.preferIPv4Stack',
+    boolean,
+    false,
+    'Host names and the default address are bound on IPv4 only.',
+  ),
   clientPortUnification: property('client.portUnification', boolean, false, 'clientPort accepts TLS as well.'),
   clientPortListenBacklog: cfg(
     'clientPortListenBacklog',

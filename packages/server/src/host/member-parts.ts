@@ -138,6 +138,7 @@ export function memberParts(
       bindTries: config.electionPortBindRetry,
       nameTries: 30,
       held,
+      isIpv4Only: config.isIpv4Only,
       tls: memberTls && { ...memberTls, dials: config.sslQuorum, isUnified: config.quorumPortUnification },
       logins: memberLogins,
       // With reconfig, a joining server is not in any configuration yet, so its address is unknown.

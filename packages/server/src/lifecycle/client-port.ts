@@ -78,6 +78,8 @@ export function clientPort(
         timeoutMs: config.sessionlessCnxnTimeoutMs,
         failed: handshakeReporter(logger, 'client port'),
       },
+      isIpv4Only: config.isIpv4Only,
+      warn: (message) => logger.warn({}, `client port: ${message}`),
       backlog: config.clientPortListenBacklog,
       perAddressMax: config.maxClientCnxns,
       totalMax: clientsMax(config.maxCnxns),

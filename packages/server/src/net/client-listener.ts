@@ -12,6 +12,7 @@ import { acceptHandles } from './handles.ts';
 import type { Handle } from './handles.ts';
 import { Handshakes } from './handshakes.ts';
 import type { HandshakeOptions } from './handshakes.ts';
+import type { BindOptions } from './bind-addresses.ts';
 import { Listeners } from './listeners.ts';
 import { startsTls } from './tls.ts';
 import type { TlsInfo } from './tls.ts';
@@ -26,7 +27,7 @@ interface SecurePorts {
   readonly isUnified: boolean;
 }
 
-export interface ListenerOptions {
+export interface ListenerOptions extends BindOptions {
   readonly host: string | undefined;
   /** The plaintext client port; undefined when all clients use the TLS port. */
   readonly port: number | undefined;
@@ -89,7 +90,7 @@ export class ClientListener {
   }
 
   #listeners(kind: PortKind): Listeners {
-    const { keepAlive, backlog, secure } = this.#options;
+    const { keepAlive, backlog, secure, isIpv4Only, warn } = this.#options;
     const isBare = kind === 'plain' && secure?.isUnified !== true;
     return new Listeners({
       create: () => {
@@ -100,6 +101,8 @@ export class ClientListener {
       },
       failed: ({ message }) => this.#events.refused('', message),
       backlog,
+      isIpv4Only,
+      warn,
     });
   }
 

@@ -1,8 +1,10 @@
 // The listening sockets of one service. They are identified by resolved IP address, not by host name.
 
 import { once } from 'node:events';
+import { isIP } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
-import { systemNames } from '@corral/protocol';
+import { addressesToBind, unboundWarning } from './bind-addresses.ts';
+import type { BindOptions } from './bind-addresses.ts';
 
 /** An address to listen on. An undefined host means all interfaces. */
 interface Endpoint {
@@ -16,7 +18,7 @@ interface Endpoint {
  */
 export type HeldPorts = Map<number, Server>;
 
-interface ListenersOptions {
+interface ListenersOptions extends BindOptions {
   readonly create: () => Server;
   /** Called for errors after a successful bind. */
   readonly failed: (error: Error) => void;
@@ -30,18 +32,6 @@ interface Listener {
   readonly number: number;
 }
 
-export async function addressesToBind(host: string | undefined): Promise<readonly (string | undefined)[]> {
-  if (host === undefined || host === '') return [undefined];
-  try {
-    return await new Promise((done, failed) =>
-      systemNames(process).resolve(host, ({ addresses }) => done(addresses), failed),
-    );
-  } catch (error) {
-    // Restore the host's configured spelling (the resolver lowercases it): the startup error finds the setting by it.
-    throw Object.assign(error as Error, { hostname: host });
-  }
-}
-
 export class Listeners {
   readonly #options: ListenersOptions;
   readonly #open = new Set<Listener>();
@@ -53,29 +43,36 @@ export class Listeners {
   }
 
   /** Binds the endpoint unless it is already bound. Replaces a conflicting socket of this service. */
-  async add({ host, number }: Endpoint, signal?: AbortSignal): Promise<Listener> {
-    const addresses = await addressesToBind(host);
-    const added = this.#binding.then(() => {
+  async add({ host, number }: Endpoint, signal?: AbortSignal): Promise<Listener[]> {
+    const { main, added, all } = await addressesToBind(host, this.#options);
+    const binding = this.#binding.then(async () => {
       signal?.throwIfAborted();
-      return this.#add(addresses, number);
+      const first = await this.#add(main, all, number);
+      if (added === undefined) return [first];
+      try {
+        return [first, await this.#add(added, all, first.number)];
+      } catch (error) {
+        this.#options.warn?.(unboundWarning(host, added, error));
+        return [first];
+      }
     });
-    this.#binding = added.catch(() => undefined);
-    return added;
+    this.#binding = binding.catch(() => undefined);
+    return binding;
   }
 
-  async #add(addresses: readonly (string | undefined)[], number: number): Promise<Listener> {
+  async #add(wanted: string | undefined, all: readonly (string | undefined)[], number: number): Promise<Listener> {
     const samePort = [...this.#open].filter((listener) => listener.number === number);
-    const same = samePort.find(({ address }) => addresses.includes(address));
+    const same = samePort.find(({ address }) => all.includes(address) && isIP(address ?? '') === isIP(wanted ?? ''));
     if (same !== undefined) return same;
     try {
-      return await this.#bind(addresses[0], number);
+      return await this.#bind(wanted, number);
     } catch (error) {
       if (samePort.length === 0 || (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
     }
     // One of our own sockets on this port may overlap the new address (a wildcard, say). Close them all and retry.
     this.keep((listener) => listener.number !== number);
     try {
-      return await this.#bind(addresses[0], number);
+      return await this.#bind(wanted, number);
     } finally {
       // Rebind the old sockets that do not overlap with the new one.
       for (const { address } of samePort) await this.#bind(address, number).catch(() => undefined);
@@ -107,8 +104,8 @@ export class Listeners {
     for (const result of await Promise.allSettled(adding)) if (result.status === 'rejected') throw result.reason;
     const added = await Promise.all(adding);
     signal?.throwIfAborted();
-    this.keep(({ address, number }) => added.some((one) => one.address === address && one.number === number));
-    return added.map(({ number }) => number);
+    this.keep(({ address, number }) => added.flat().some((one) => one.address === address && one.number === number));
+    return added.map(([{ number }]) => number);
   }
 
   /** Closes the sockets for which `isKept` is false. */

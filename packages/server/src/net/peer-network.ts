@@ -9,6 +9,7 @@ import type { MemberLogins } from '../security/users.ts';
 import { dialFailure, dialHost } from './dial-host.ts';
 import { Handshakes } from './handshakes.ts';
 import type { PeerAllowlist } from './peer-allowlist.ts';
+import type { BindOptions } from './bind-addresses.ts';
 import { Listeners } from './listeners.ts';
 import type { HeldPorts } from './listeners.ts';
 import { PeerConnection } from './peer-connection.ts';
@@ -32,7 +33,7 @@ export interface PeerEvents {
   readonly handshakeFailed: (address: string, reason: string) => void;
 }
 
-export interface PeerNetworkOptions {
+export interface PeerNetworkOptions extends Pick<BindOptions, 'isIpv4Only'> {
   readonly electionTimeoutMs: number;
   readonly quorumTimeoutMs: number;
   readonly keepAlive: boolean;
@@ -139,13 +140,15 @@ export class PeerNetwork {
     this.#options = options;
     this.#events = events;
     this.handshakes = new Handshakes({ max: inboundMax, timeoutMs: handshakeMs, failed: events.handshakeFailed });
-    const { held, keepAlive } = options;
+    const { held, keepAlive, isIpv4Only } = options;
     const listeners = (port: PeerPort): Listeners =>
       new Listeners({
         create: () =>
           createServer({ pauseOnConnect: true, noDelay: true, keepAlive }, (socket) => this.#accept(port, socket)),
         failed: ({ message }) => events.refused(port, message),
+        warn: (message) => events.refused(port, message),
         held,
+        isIpv4Only,
       });
     this.#listeners = { election: listeners('election'), quorum: listeners('quorum') };
   }

@@ -171,6 +171,11 @@ export const processProofs: Proofs = {
     { '127.0.0.1': '127.0.0.1', '127.0.0.2': '127.0.0.2', '0.0.0.0': '127.0.0.1 127.0.0.2' },
     alone(({ port }) => answering(port)),
   ),
+  isIpv4Only: proof(
+    { true: '127.0.0.1', false: '127.0.0.1 ::1' },
+    onFiles(makeMember, () => answering(quorumPort, ['127.0.0.1', '::1'])),
+    { ...asMember, quorumListenOnAllIPs: true },
+  ),
   clientPortListenBacklog: proof(
     { 7: true, '-1': false },
     callsOf(

@@ -4,6 +4,8 @@
 // It binds to loopback by default. Web pages in the operator's browser can still reach it, so it checks Host and Origin
 // and sends no CORS headers. It also limits body sizes and slow callers.
 
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 
@@ -22,7 +24,8 @@ import { consolePath, linkPage, linkTo } from '../common/links.ts';
 import { limitConnections } from '../common/connection-limit.ts';
 import { notServingText } from '../../admin-client/not-serving.ts';
 import type { ServerStatus } from '../../status/server-status.ts';
-import { addressesToBind } from '../../net/listeners.ts';
+import { addressesToBind, unboundWarning } from '../../net/bind-addresses.ts';
+import type { BindOptions } from '../../net/bind-addresses.ts';
 import { isLoopbackAddress } from '../../util/addresses.ts';
 import { inSteps } from '../../net/write-in-steps.ts';
 import { LongMap, jsonPieces, renderJson } from './json.ts';
@@ -79,9 +82,10 @@ export async function startAdminServer(
   const { adminEnabled, adminAddress, adminPort } = facts.config;
   if (!adminEnabled) return undefined;
   const app = await buildAdminApp(facts, options);
-  if (options.https === undefined) return listen(app, adminAddress, adminPort);
+  if (options.https === undefined) return listen(app, adminAddress, adminPort, bindOptions(facts, options));
   return listenSecurely(app, adminAddress, adminPort, {
     ...options.https,
+    ...bindOptions(facts, options),
     isUnified: !facts.config.adminForceHttps,
     plainAccepted: () => facts.metrics.counter('insecure_admin_count').add(1),
   });
@@ -94,7 +98,7 @@ export async function startMetricsServer(
 ): Promise<AdminServer | undefined> {
   const { metricsProvider, metricsAddress, metricsPort, metricsHttpsPort } = facts.config;
   if (!isPrometheusProvider(metricsProvider) || metricsPort < 0 || metricsPort === metricsHttpsPort) return undefined;
-  return listen(await buildMetricsApp(facts, options), metricsAddress, metricsPort);
+  return listen(await buildMetricsApp(facts, options), metricsAddress, metricsPort, bindOptions(facts, options));
 }
 
 /** Opens the HTTPS port of the Prometheus provider. It accepts HTTP too if both settings name the same port. */
@@ -104,30 +108,59 @@ export async function startSecureMetricsServer(
 ): Promise<AdminServer | undefined> {
   const { metricsAddress, metricsPort, metricsHttpsPort } = facts.config;
   if (options.https === undefined || metricsHttpsPort === undefined) return undefined;
-  const https = { ...options.https, isUnified: metricsPort === metricsHttpsPort, plainAccepted: () => undefined };
+  const https = {
+    ...options.https,
+    ...bindOptions(facts, options),
+    isUnified: metricsPort === metricsHttpsPort,
+    plainAccepted: () => undefined,
+  };
   return listenSecurely(await buildMetricsApp(facts, options), metricsAddress, metricsHttpsPort, https);
 }
+
+const bindOptions = ({ config }: ServerStatus, { warn }: AdminOptions): BindOptions => ({
+  isIpv4Only: config.isIpv4Only,
+  warn: (message) => warn?.({}, `HTTP port: ${message}`),
+});
 
 async function listenSecurely(
   app: FastifyInstance,
   host: string,
   port: number,
-  https: Omit<HttpsOptions, 'max' | 'timeoutMs'>,
+  https: Omit<HttpsOptions, 'max' | 'timeoutMs'> & BindOptions,
 ): Promise<AdminServer> {
   const handshakes = serveHttps(app.server, { ...https, max: limits.connectionsMax, timeoutMs: limits.headMsMax });
   app.addHook('preClose', (done) => {
     handshakes.abortAll();
     done();
   });
-  // Bind one resolved address: given `localhost`, Fastify would listen on both IPv4 and IPv6, with TLS on only one.
-  return listen(app, (await addressesToBind(host))[0] ?? host, port, 'https');
+  return listen(app, host, port, https, 'https');
 }
 
-export async function listen(app: FastifyInstance, host: string, port: number, scheme = 'http'): Promise<AdminServer> {
-  await app.listen({ host, port });
+export async function listen(
+  app: FastifyInstance,
+  host: string,
+  port: number,
+  options: BindOptions = {},
+  scheme = 'http',
+): Promise<AdminServer> {
+  // Fastify binds every address of `localhost` by itself, but only the first would have TLS.
+  const isLeftToFastify = host === 'localhost' && scheme === 'http' && options.isIpv4Only !== true;
+  const { main = host, added } = isLeftToFastify ? {} : await addressesToBind(host, options);
+  await app.listen({ host: main, port });
   const bound = app.server.address() as AddressInfo;
+  const second = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
+    app.server.emit('connection', socket),
+  );
+  if (added !== undefined) {
+    second.on('error', (error) => options.warn?.(unboundWarning(host, added, error)));
+    await once(second.listen(bound.port, added), 'listening').catch(() => undefined);
+  }
+  const close = (): Promise<void> => {
+    second.close();
+    return app.close();
+  };
   const shownHost = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
-  return { url: `${scheme}://${shownHost}:${bound.port}`, close: () => app.close() };
+  return { url: `${scheme}://${shownHost}:${bound.port}`, close };
 }
 
 /** Builds the AdminServer without binding a port. */
