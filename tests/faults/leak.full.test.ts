@@ -139,7 +139,7 @@ test('the doctor and a failed start say that a tree is too large for the memory'
   await zk.close();
   await server.stop();
   const doctor = await run(...limited([process.execPath, [corral, 'doctor', '--data-dir', server.dataDir]]));
-  expect(doctor).toMatch(/note .*the tree takes more than .*treeBytesMax/);
+  expect(doctor).toMatch(/note .*the tree takes .*treeBytesMax/);
   wrap = limited;
   await ended(await server.launch());
   expect(server.logText()).toContain('out of memory: start it with more memory');

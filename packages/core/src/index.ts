@@ -79,6 +79,7 @@ export type {
   SnapshotSource,
 } from './contract/effects.ts';
 export type { ReplicaOptions, Tuning } from './contract/options.ts';
+export { TreeMeter } from './state/tree-meter.ts';
 export { nodeBytes } from './tree/tree-size.ts';
 export { isKeyedId } from './sessions/session-id.ts';
 export type { AccessDocument, AccessRole } from './access/document.ts';

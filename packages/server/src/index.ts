@@ -27,7 +27,7 @@ export { describeDiagnosis, diagnose, reachFindings, spaceFindings } from './dat
 export type { DataDirectories, Diagnosis, Finding } from './data-tools/doctor.ts';
 export { repair, tidyUp } from './data-tools/doctor-repair.ts';
 export type { Repair } from './data-tools/doctor-repair.ts';
-export { treeFindings } from './data-tools/doctor-tree.ts';
+export { reviewTree, reviewTreeSize, treeFindings } from './data-tools/doctor-tree.ts';
 export { voteFindings, voteNotes } from './data-tools/doctor-vote.ts';
 export { restoreVote } from './data-tools/restore-vote.ts';
 export { isUnused, planImport, runImport } from './data-tools/import.ts';

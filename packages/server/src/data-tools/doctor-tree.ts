@@ -1,44 +1,88 @@
-// Tells before a start or an upgrade whether the tree of a data directory is within the default of `treeBytesMax`.
+// Tells before a switch or an upgrade whether a tree is within `treeBytesMax`.
 
 import { randomInt } from 'node:crypto';
-import { RestoredState, recover } from '@corral/core';
+import { RecoveryRefused, TreeMeter, nodeBytes, recover } from '@corral/core';
 import { byteText } from '@corral/protocol';
 import { treeWarningShare } from '../cluster/tree-size.ts';
-import { availableMemory, treeCapacity } from '../config/memory-limits.ts';
-import { isOutOfMemory } from '../platform/index.ts';
-import { NodeFiles } from '../storage/node-files.ts';
+import type { LoadedConfig } from '../config/load.ts';
+import { availableMemory, throttlingWarning, treeCapacity } from '../config/memory-limits.ts';
+import { NodeFiles, errorCode } from '../storage/node-files.ts';
+import { directoriesOf } from './doctor.ts';
 import type { Diagnosis, Finding } from './doctor.ts';
+
+type Verdict = Pick<Finding, 'level' | 'text'>;
+type Kind = 'standalone' | 'member';
+
+const mebibyte = 1 << 20;
 
 class TooLarge extends Error {}
 
-/** Loads the tree, but gives up above `bytesMax`, before the doctor itself runs out of memory. */
-function measure({ snapDir, logDir }: Diagnosis, bytesMax: number): { bytes: number; isComplete: boolean } {
-  let bytes = 0;
-  const loading = (soFar: number): void => {
-    bytes = soFar;
-    if (bytes > bytesMax) throw new TooLarge();
+/** Only reads. A running server may write and purge meanwhile, so a failure leaves the size up to that point. */
+function measure({ snapDir, logDir }: Pick<Diagnosis, 'snapDir' | 'logDir'>): { bytes: number; failure?: string } {
+  const growing = (nodes: number): void => {
+    if (nodes * nodeBytes > availableMemory().container) throw new TooLarge('it is larger than the memory');
   };
-  const options = { tickMs: 1000, extendedTypes: true, emulate353: false, seed: randomInt(2 ** 31), loading };
+  let meter: TreeMeter | undefined;
+  const newMeter = (): TreeMeter => (meter = new TreeMeter(randomInt(2 ** 31), growing));
   try {
-    recover(new NodeFiles(), { snapDir, logDir, readOnly: true }, () => new RestoredState(options));
-    return { bytes, isComplete: true };
+    const options = { snapDir, logDir, readOnly: true, trustEmptySnapshot: true, forceSync: false };
+    return { bytes: recover(new NodeFiles(), options, newMeter).target.sizeBytes };
   } catch (error) {
-    if (error instanceof TooLarge || isOutOfMemory(error)) return { bytes, isComplete: false };
-    throw error;
+    if (!(error instanceof TooLarge || error instanceof RecoveryRefused) && errorCode(error) === undefined) throw error;
+    const failure =
+      error instanceof RecoveryRefused
+        ? `${error.facts.file} is being written, or else needs doctor --data-dir`
+        : (error as Error).message;
+    return { bytes: meter?.sizeBytes ?? 0, failure };
   }
+}
+
+/** The memory with which `treeBytesMax` is at least this by default, rounded up. */
+function memoryFor(limit: number, kind: Kind): number {
+  const step = 128 * mebibyte;
+  let container = step * Math.ceil((2 * limit) / step);
+  while (treeCapacity(kind, { container, heap: Infinity }) < limit) container += step;
+  return container;
+}
+
+/** Compares a size with `treeBytesMax`, or if that is not set, with its default for the memory of this process. */
+export function reviewTreeSize(bytes: number, kind: Kind, treeBytesMax?: number): Verdict {
+  const limit = treeBytesMax ?? treeCapacity(kind);
+  const memory = `the ${byteText(availableMemory().container)} of memory here`;
+  const basis =
+    treeBytesMax === undefined
+      ? `assuming ${memory}, its default limit is ${byteText(limit)}`
+      : `treeBytesMax sets ${limit === 0 ? 'no limit' : `a limit of ${byteText(limit)}`}, regardless of ${memory}`;
+  const text = `the tree takes ${byteText(bytes)}; ${basis}`;
+  if (limit === 0 || bytes < treeWarningShare * limit) return { level: 'ok', text };
+  const enough = Math.ceil(bytes / treeWarningShare / mebibyte) * mebibyte;
+  const unset = treeBytesMax === undefined ? '' : 'remove the setting and ';
+  const advice =
+    `At the limit, writes that grow the tree fail: ${unset}give the server ${memoryFor(enough, kind) / mebibyte} MiB of memory, ` +
+    `or set treeBytesMax=${enough} in the configuration file (0 means no limit), which with less memory risks running out`;
+  return { level: bytes > limit ? 'problem' : 'note', text: `${text}. ${advice}` };
+}
+
+function reviewFiles(dirs: Pick<Diagnosis, 'snapDir' | 'logDir'>, kind: Kind, treeBytesMax?: number): Verdict[] {
+  const { bytes, failure } = measure(dirs);
+  const found = bytes === 0 ? [] : [reviewTreeSize(bytes, kind, treeBytesMax)];
+  const throttling = throttlingWarning(bytes, kind);
+  if (throttling !== undefined) found.push({ level: 'note', text: throttling });
+  if (failure !== undefined) found.push({ level: 'note', text: `the tree was not measured to its end: ${failure}` });
+  return found;
+}
+
+/** Checks the size of the tree in the data directory of a configuration. Its server may be running. */
+export function reviewTree({ config, sources, ensemble }: LoadedConfig): Verdict[] {
+  const configured = sources.treeBytesMax === 'default' ? undefined : config.treeBytesMax;
+  return reviewFiles(directoriesOf(config), ensemble === undefined ? 'standalone' : 'member', configured);
 }
 
 /** Reports the size of the tree, and the limit that a server would have with the memory of this process. */
 export function treeFindings(diagnosis: Diagnosis): Finding[] {
   if (!diagnosis.starts) return [];
   const { snapDir: file } = diagnosis;
-  const { container } = availableMemory();
-  const limit = treeCapacity(new NodeFiles().list(file).includes('currentEpoch') ? 'member' : 'standalone');
-  const { bytes, isComplete } = measure(diagnosis, 1.5 * limit);
-  const text =
-    `the tree takes ${isComplete ? '' : 'more than '}${byteText(bytes)}; ` +
-    `with the ${byteText(container)} of memory here, its default limit is ${byteText(limit)}`;
-  if (isComplete && bytes < treeWarningShare * limit) return [{ level: 'ok', file, text }];
-  const advice = 'At the limit, writes that grow the tree fail: add memory, or set treeBytesMax (0 means no limit)';
-  return [{ level: 'note', file, text: `${text}. ${advice}` }];
+  const kind = new NodeFiles().list(file).includes('currentEpoch') ? 'member' : 'standalone';
+  // Without the configuration, the limit is only a default.
+  return reviewFiles(diagnosis, kind).map(({ level, text }) => ({ level: level === 'ok' ? 'ok' : 'note', file, text }));
 }
