@@ -69,6 +69,7 @@ function contents(executable, runnable) {
     Object.entries({
       'usr/bin/corral': executable,
       'etc/corral/zoo.cfg': read('deploy/debian/zoo.cfg'),
+      'etc/logrotate.d/corral': read('deploy/logrotate/corral'),
       'lib/systemd/system/corral.service': unit,
       'usr/share/bash-completion/completions/corral': completion('bash'),
       'usr/share/zsh/vendor-completions/_corral': completion('zsh'),
@@ -89,7 +90,7 @@ function controlFiles(files, release, architecture) {
   return new Map(
     Object.entries({
       'DEBIAN/control': read('deploy/debian/control').replace('\n', () => `\n${fields}`),
-      'DEBIAN/conffiles': '/etc/corral/zoo.cfg\n',
+      'DEBIAN/conffiles': '/etc/corral/zoo.cfg\n/etc/logrotate.d/corral\n',
       'DEBIAN/md5sums': sums.join(''),
       ...Object.fromEntries(scripts.map((name) => [`DEBIAN/${name}`, read(`deploy/debian/${name}`)])),
     }),
