@@ -87,7 +87,8 @@ export class Site {
   /** Adds the lines that a refusal asks for. */
   follow(refusal: string): void {
     for (const [, target, line] of refusal.matchAll(/add to (.*?): (.*)/gi)) {
-      const file = target.startsWith('java.env') ? '<conf>/java.env' : (this.#layout.cfg ?? '<conf>/zoo.cfg');
+      const [name, dir] = target.split(' in ');
+      const file = target.includes(' in ') ? resolve(dir, name) : (this.#layout.cfg ?? '<conf>/zoo.cfg');
       appendFileSync(resolve(this.root, this.#fill(file)), `${line.replace('VALUE', superDigest)}\n`);
     }
   }

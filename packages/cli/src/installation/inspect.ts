@@ -5,11 +5,11 @@ import { dirname, join, resolve } from 'node:path';
 import { reviewLines } from '@corral/server';
 import type { JavaOption } from '@corral/server';
 import type { ProcessState } from '../lib/context.ts';
-import { debianFilesIn, physical, startFilesIn, textOf } from './files.ts';
+import { debianFilesIn, locate, physical, startFilesIn, textOf } from './files.ts';
 import { readInstallation, withOptions } from './installation.ts';
 import type { Installation } from './installation.ts';
 import { expandOptions, propertiesOf, splitFlags } from './java-options.ts';
-import { openFilesOf, processesOf } from './java-process.ts';
+import { openFilesOf, processesOf, zooKeeperProcesses } from './java-process.ts';
 import type { JavaProcess } from './java-process.ts';
 import { withImplied } from './java-security.ts';
 import { isStock } from './unread.ts';
@@ -47,22 +47,22 @@ export async function inspectInstallation(
     const flags = running.flags.map((text) => ({ text, where: source }));
     const added = ['SERVER_JVMFLAGS', 'JVMFLAGS'].flatMap((name) => splitFlags(own.env[name], name));
     const found = await withOptions({ ...state, env: { ...own.env, ...running.env } }, [...flags, ...added], home);
-    return { ...found, unread: [...found.unread, ...lostAuditFile(running, found)], source, isRunning: true };
+    const unread = [...compareWithRunning(found.unread, configFile, state.cwd), ...lostAuditFile(running, found)];
+    return { ...found, unread, source, isRunning: true };
   }
   const confDir = confDirOf(configFile);
-  const prefix = usualConfDir.exec(confDir)?.[1];
-  const binDir = prefix ? join(prefix, 'bin') : undefined;
   const found = await readInstallation({
     ...state,
     role: 'service',
     confDir,
-    binDir,
+    binDir: binDirBeside(configFile),
     home,
     args: ['start'],
     mayRun: options.runStartFiles === true,
   });
   const source = found.files.join(', ') || `nowhere: ${confDir} has no start files`;
-  return { ...found, unread: [...found.unread, ...lostByRestart(configFile, found)], source, isRunning: false };
+  const unread = [...compareWithRunning(found.unread, configFile, found.cwd), ...lostByRestart(configFile, found)];
+  return { ...found, unread, source, isRunning: false };
 }
 
 const usualConfDir = /^(.*?)[\\/](etc[\\/]zookeeper|conf[^\\/]*)$/;
@@ -74,6 +74,11 @@ function confDirOf(configFile: string): string {
   return !hasOwn && usualConfDir.test(dirname(own)) ? dirname(own) : own;
 }
 
+export function binDirBeside(configFile: string): string | undefined {
+  const prefix = usualConfDir.exec(confDirOf(configFile))?.[1];
+  return prefix ? join(prefix, 'bin') : undefined;
+}
+
 const dataDirOf = (configFile: string): string =>
   reviewLines(textOf(configFile))?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
 
@@ -81,18 +86,55 @@ const dataDirOf = (configFile: string): string =>
 const runningOn = (configFile: string): JavaProcess | undefined =>
   processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDirOf(configFile)))?.uid);
 
+/** The ZooKeeper that root or the data's owner runs on this directory, with any configuration file. */
+export const apacheOn = (dataDir: string): JavaProcess | undefined =>
+  zooKeeperProcesses().find(({ uid, cwd, configFile }) => {
+    if (uid !== 0 && uid !== ownerOf(dataDir)?.uid) return false;
+    const named = dataDirOf(configFile);
+    return named !== '' && physical(resolve(cwd, named)) === physical(dataDir);
+  });
+
+export function optionsOf(running: JavaProcess): JavaOption[] {
+  const where = `an option of the running ZooKeeper (process ${running.pid})`;
+  const flags = running.flags.map((text) => ({ text, where }));
+  return withImplied(expandOptions(flags, running, []), running.cwd).map((one) => ({ ...one, where }));
+}
+
+/** Marks the unread options that a running ZooKeeper has. A script may set others in a branch that was not taken. */
+export function compareWithRunning(
+  unread: readonly JavaOption[],
+  configFile: string | undefined,
+  cwd: string,
+): readonly JavaOption[] {
+  if (unread.length === 0 || configFile === undefined) return unread;
+  const running = apacheOn(resolve(cwd, dataDirOf(locate(cwd, configFile))));
+  if (running === undefined) return unread;
+  const properties = propertiesOf(optionsOf(running));
+  return unread.map((option) => {
+    const [key, value] = [...propertiesOf([option])].at(0) ?? ['', ''];
+    const actual = properties.get(key);
+    // A variable or a command may stand for any value.
+    if (actual !== undefined && /[$`]/.test(value)) return { ...option, isInEffect: true };
+    return { ...option, isInEffect: actual === value };
+  });
+}
+
+const ignoredByApache = 'zookeeper.requireClientAuthScheme';
+
 /** The properties of a running ZooKeeper that `next` does not repeat, such as those from the shell that started it. */
 export function lostByRestart(configFile: string, next: Installation): JavaOption[] {
   const running = runningOn(configFile);
   if (running === undefined) return [];
-  const where = `an option of the running ZooKeeper (process ${running.pid})`;
-  const flags = running.flags.map((text) => ({ text, where }));
+  const options = optionsOf(running);
+  const own = options.filter(({ isShared }) => isShared !== true);
   const kept = propertiesOf(next.applied);
-  return [...propertiesOf(withImplied(expandOptions(flags, running, []), running.cwd))]
-    .filter(([key, value]) => kept.get(key) !== value)
-    .map(([key, value]) => ({ text: `-D${key}=${value}`, where }))
-    .filter(({ text }) => !isStock(text))
-    .concat(lostAuditFile(running, next));
+  const lost = [...propertiesOf(own)]
+    .filter(([key, value]) => kept.get(key) !== value && key !== ignoredByApache)
+    .map(([key, value]) => ({ text: `-D${key}=${value}`, where: own[0].where }))
+    .filter(({ text }) => !isStock(text));
+  // The values of the JVM's TLS restrictions must not be copied: one of them lists what is forbidden.
+  const restrictions = options.filter(({ isShared }) => isShared === true);
+  return [...lost, ...restrictions, ...lostAuditFile(running, next)].map((one) => ({ ...one, isInEffect: true }));
 }
 
 /** With Apache's own logback.xml, this file is in the working directory, where `next` does not look. */
@@ -104,6 +146,7 @@ function lostAuditFile(running: JavaProcess, next: Installation): JavaOption[] {
     {
       text: `-Dzookeeper.audit.file=${audit}`,
       where: `the log configuration of the running ZooKeeper (process ${running.pid})`,
+      isInEffect: true,
     },
   ];
 }

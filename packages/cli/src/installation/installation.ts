@@ -38,14 +38,29 @@ export async function readInstallation(start: Start): Promise<Installation> {
     start.home ?? ownHome(),
   );
   if (start.role === 'client') return { ...found, unread: editedScripts(start.binDir, 'zkCli') };
+  const edits = editedScripts(start.binDir, 'zkServer');
+  const scripts = [...new Set(edits.map(({ where }) => where))].flatMap((file) =>
+    withImplied(
+      edits.filter(({ where }) => where === file),
+      state.cwd,
+    ),
+  );
   const others = unreadVariables(
     foreignVariables.filter((name) => !names.includes(name)),
     variables,
   );
   return {
     ...found,
-    unread: [...found.unread, ...others, ...withImplied(editedScripts(start.binDir, 'zkServer'), state.cwd)],
+    unread: [...found.unread, ...others, ...scripts],
+    startFile: startFileOf(state),
   };
+}
+
+/** The file to which an option can be added. Debian's zkEnv.sh does not read java.env. */
+function startFileOf({ files, variables, cwd }: ShellState): string | undefined {
+  const zkEnv = files.find((file) => file.endsWith('/zkEnv.sh'));
+  if (zkEnv !== undefined && !codeOf(zkEnv).join().includes('java.env')) return zkEnv;
+  return variables['ZOOCFGDIR'] ? locate(cwd, variables['ZOOCFGDIR'], 'java.env') : undefined;
 }
 
 /** Adds the options of a JVM that is started in this state with this command line. */
@@ -107,7 +122,13 @@ async function mayHideSetting(option: string): Promise<boolean> {
 }
 
 /** The environment in which `loadConfig` finds these options, also in a background server. */
-export const serverEnv = ({ env, applied, unread, logDir }: Partial<JavaOptions> & { readonly env: Env }): Env => ({
+export const serverEnv = ({
+  env,
+  applied,
+  unread,
+  logDir,
+  startFile,
+}: Partial<JavaOptions> & { readonly env: Env }): Env => ({
   ...env,
-  CORRAL_JAVA_OPTIONS: JSON.stringify({ applied, unread, logDir }),
+  CORRAL_JAVA_OPTIONS: JSON.stringify({ applied, unread, logDir, startFile }),
 });

@@ -9,25 +9,28 @@ import { jvmVariables } from './java-options.ts';
 export interface JavaProcess extends ProcessState {
   readonly pid: number;
   readonly uid: number;
+  readonly configFile: string;
   readonly flags: readonly string[];
 }
 
 const mainClass = /^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$/;
 
-/** Processes whose command line is that of a ZooKeeper with this configuration. Any user can fake one. */
-export function processesOf(configFile: string): JavaProcess[] {
-  const wanted = physical(configFile);
+/** Processes whose command line is that of a ZooKeeper. Any user can fake one. */
+export function zooKeeperProcesses(): JavaProcess[] {
   const pids = attempt(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? [];
-  return pids.flatMap((pid) => attempt(() => processOf(pid, wanted)) ?? []);
+  return pids.flatMap((pid) => attempt(() => processOf(pid)) ?? []);
 }
 
-function processOf(pid: string, configFile: string): JavaProcess | undefined {
+export const processesOf = (configFile: string): JavaProcess[] =>
+  zooKeeperProcesses().filter((one) => one.configFile === physical(configFile));
+
+function processOf(pid: string): JavaProcess | undefined {
   const list = (name: string): string[] => readFileSync(`/proc/${pid}/${name}`, 'utf8').split('\0');
   const words = list('cmdline');
   const at = words.findIndex((word) => mainClass.test(word));
   if (at < 0) return undefined;
   const cwd = readlinkSync(`/proc/${pid}/cwd`);
-  if (realpathSync(locate(cwd, words[at + 1])) !== configFile) return undefined;
+  const configFile = realpathSync(locate(cwd, words.at(at + 1) ?? ''));
   // Compare inodes, because a container may have a different file at the same path.
   if (statSync(`/proc/${pid}/root${configFile}`).ino !== statSync(configFile).ino) return undefined;
   const environment = list('environ');
@@ -39,7 +42,7 @@ function processOf(pid: string, configFile: string): JavaProcess | undefined {
   );
   // Use the real uid: a setuid program runs as its owner, but with arguments chosen by the caller.
   const uid = Number(/^Uid:\s+(\d+)/m.exec(list('status')[0])?.[1]);
-  return { pid: Number(pid), uid, flags: words.slice(1, at), env, cwd };
+  return { pid: Number(pid), uid, configFile, flags: words.slice(1, at), env, cwd };
 }
 
 export const openFilesOf = ({ pid }: JavaProcess): string[] =>

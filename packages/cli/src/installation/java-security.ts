@@ -54,7 +54,7 @@ export function securityOptions(
 /** Adds the settings that options in unread places select indirectly, such as a JAAS file through `user.home`. */
 export function withImplied(options: readonly JavaOption[], cwd: string): JavaOption[] {
   const { applied, unread } = securityOptions(options, { env: {}, cwd }, undefined, []);
-  return [...options, ...applied.map(({ text }) => ({ text, where: options[0].where })), ...unread];
+  return [...options, ...applied.map(({ text }) => ({ ...options[0], text })), ...unread];
 }
 
 /** Java takes it from the password database, where a container's user may have no entry. */

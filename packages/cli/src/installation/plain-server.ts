@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import type { ProcessState } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { codeOf, isImageConfig } from './files.ts';
+import { compareWithRunning } from './inspect.ts';
 import { readInstallation, serverEnv } from './installation.ts';
 import { jvmVariables } from './java-options.ts';
 import { argumentFile, foreignVariables, loadsOptions, unreadFiles, unreadVariables } from './unread.ts';
@@ -35,10 +36,11 @@ export async function plainServerEnv(
   ];
   if (opaque.length > 0)
     throw new UsageError(
-      `${opaque.join(', ')}: may hold security settings that corral server cannot evaluate; use zkServer, or pass only -D properties in SERVER_JVMFLAGS`,
+      `${opaque.join(', ')}: may hold security settings that corral server cannot evaluate; use zkServer, or pass all of the -D properties, and nothing else, in SERVER_JVMFLAGS`,
     );
   const variables = unreadVariables([...jvmVariables, ...foreignVariables], env);
-  return serverEnv({ env, unread: [...files.filter(({ text }) => !isChosen || text === ''), ...variables] });
+  const unread = [...files.filter(({ text }) => !isChosen || text === ''), ...variables];
+  return serverEnv({ env, unread: compareWithRunning(unread, configFile, cwd) });
 }
 
 /** True if the file is unreadable, or takes options from another file or a command. */

@@ -1,4 +1,4 @@
-// Finds settings in places that this start does not read. The server names them, and refuses to lose one.
+// Finds settings in places that this start does not read. The server decides which of them it may lose.
 
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -57,12 +57,16 @@ function scriptsIn(binDir: string | undefined, script: 'zkServer' | 'zkCli'): st
     .filter((file) => lstatSync(file).isFile());
 }
 
+/** The script itself, or the copy that the guide makes. Nothing shows that any other was ever run. */
+const isInUse = (file: string): boolean => /^\w+\.sh(\.apache)?$/.test(basename(file));
+
 /** Properties that were written into these scripts. */
 export const editedScripts = (binDir: string | undefined, script: 'zkServer' | 'zkCli'): JavaOption[] =>
   scriptsIn(binDir, script).flatMap((where) => {
     const lines = codeOf(where);
     const sources = lines.some((line) => sourcing.test(line) && !stockSourcing.test(line));
-    return [...(sources ? [{ text: '', where }] : []), ...propertiesIn(lines.join(' '), where)];
+    const options = [...(sources ? [{ text: '', where }] : []), ...propertiesIn(lines.join(' '), where)];
+    return isInUse(where) ? options : options.map((option) => ({ ...option, isShared: true }));
   });
 
 /** Apache's own script derives ZOOCFG only from its second argument. */
@@ -75,10 +79,19 @@ export const opaqueEdits = (binDir: string | undefined): string[] =>
     const lines = codeOf(file).map((line) => line.replace(stockSourcing, ''));
     if (basename(file).includes('.cmd') || !lines.join().includes('QuorumPeerMain')) return [];
     const at = lines.findIndex((line) => loadsOptions(line) || selectsFiles.test(line) || variableAsOption.test(line));
-    return at < 0
-      ? []
-      : [`${file}:${at + 1} may change settings, and Corral does not run it: move the line to zkEnv.sh`];
+    const advice = isInUse(file)
+      ? 'move the line to zkEnv.sh'
+      : `move the file out of ${binDir}, and only if ZooKeeper was started with it, the line to zkEnv.sh`;
+    return at < 0 ? [] : [`${file}:${at + 1} may change settings, and Corral does not run it: ${advice}`];
   });
+
+/** The lines, as `FILE:NUMBER`, in which the script in use chooses another pid file than Apache's own does. */
+export const pidFileEdits = (binDir: string | undefined): string[] =>
+  scriptsIn(binDir, 'zkServer')
+    .filter((file) => isInUse(file) && codeOf(file).join().includes('QuorumPeerMain'))
+    .flatMap((file) => codeOf(file).flatMap((line, at) => (otherPidFile.test(line) ? `${file}:${at + 1}` : [])));
+
+const otherPidFile = /\bZOOPIDFILE:?=(?!"?\$ZOO_DATADIR\/zookeeper_server\.pid)/;
 
 /** Variables of Debian's service, Kafka's scripts and Cloudera's. */
 export const foreignVariables = ['JAVA_OPTS', 'KAFKA_OPTS', 'EXTRA_ARGS', 'ZOOKEEPER_SERVER_OPTS'];

@@ -8,23 +8,27 @@ import type { RawEntry } from './raw-entry.ts';
 export interface JavaOption {
   readonly text: string;
   readonly where: string;
-  /** The place also configures other Java programs. If it is unread, only a lost protection fails startup. */
+  /** The place may belong to another program, or be a backup. If it is unread, only a lost protection fails startup. */
   readonly isShared?: boolean;
+  /** Whether the ZooKeeper on this data directory has this unread option; undefined if none runs. */
+  readonly isInEffect?: boolean;
 }
 
 /** The JSON in the variable CORRAL_JAVA_OPTIONS. */
 export interface JavaOptions {
   /** Lowest precedence first. They replace SERVER_JVMFLAGS and JVMFLAGS. */
   readonly applied: readonly JavaOption[];
-  /** Options in places that this start does not read. Each place is logged, and a lost setting fails startup. */
+  /** Options in places that this start does not read. Each place is logged, and a lost setting fails a takeover. */
   readonly unread: readonly JavaOption[];
   /** ZooKeeper's log directory. */
   readonly logDir?: string | undefined;
+  /** A start file that this start applies, for advice. It need not exist yet. */
+  readonly startFile?: string | undefined;
 }
 
-export interface JavaEntries extends Pick<JavaOptions, 'logDir'> {
+export interface JavaEntries extends Pick<JavaOptions, 'logDir' | 'startFile'> {
   readonly applied: readonly RawEntry[];
-  readonly unread: readonly (RawEntry & Pick<JavaOption, 'isShared'>)[];
+  readonly unread: readonly (RawEntry & Pick<JavaOption, 'isShared' | 'isInEffect'>)[];
 }
 
 interface Input {
@@ -49,6 +53,7 @@ export function javaEntries(input: Input, problems: string[], ignored: IgnoredSe
     applied = flagVariables(input, problems),
     unread = [],
     logDir,
+    startFile,
   } = JSON.parse(input.env['CORRAL_JAVA_OPTIONS'] || '{}') as Partial<JavaOptions>;
   for (const { text } of applied) {
     const [key] = text.split('=');
@@ -56,12 +61,15 @@ export function javaEntries(input: Input, problems: string[], ignored: IgnoredSe
     else if (/^(?!-[DX-]).+=/.test(text)) ignored.push({ key, reason: 'a system property starts with -D' });
   }
   for (const key of new Set(unread.map(({ where }) => where.replace(' (environment)', ''))))
-    ignored.push({ key, reason: 'this way of starting does not read it; pass its properties in SERVER_JVMFLAGS' });
+    ignored.push({
+      key,
+      reason: 'this way of starting does not read it; pass the properties that you need in JVMFLAGS',
+    });
   const entries = entriesOf(applied);
   const noCreate = 'ZOO_DATADIR_AUTOCREATE_DISABLE';
   if ((input.env[noCreate] ?? '') !== '')
     entries.unshift({ naming: 'row', key: 'dataDirAutocreate', value: 'false', where: `${noCreate} (environment)` });
-  return { applied: entries, unread: entriesOf(unread), logDir };
+  return { applied: entries, unread: entriesOf(unread), logDir, startFile };
 }
 
 /** In the order of zkServer.sh. As in Bitnami's image, JVMFLAGS_FILE replaces JVMFLAGS. */

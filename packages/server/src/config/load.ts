@@ -28,7 +28,7 @@ import type { Membership } from './members.ts';
 import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
 import { takeAuditTimeZone } from './audit-file.ts';
 import { memoryLimits, memorySettings, treeCapacity } from './memory-limits.ts';
-import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts';
+import { checkLostProtections, lessSafe, reasonToIgnore, removeOrCorrect } from './protections.ts';
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
@@ -36,7 +36,8 @@ import { fallbackOf } from './format-value.ts';
 import { collect, rows } from './sources.ts';
 import type { RawEntry } from './raw-entry.ts';
 import type { Collected, LoadInput } from './sources.ts';
-import { checkUnreadSettings, continueAuditFile } from './takeover.ts';
+import { continueAuditFile } from './takeover.ts';
+import { checkUnreadSettings } from './unread-settings.ts';
 
 export type Config = SettingValues & {
   /** The number in the file myid (or ZOO_MY_ID), if there is one. */
@@ -116,7 +117,7 @@ export function loadConfig(
   checkSecurity(draft, imageLogins, ensemble !== undefined);
   const jaasProperties = takeJaasProperties(draft, collected.entries, readFile);
   checkLostProtections(draft, collected);
-  checkUnreadSettings(draft, collected);
+  checkUnreadSettings(draft, collected, files);
   continueAuditFile(draft, collected.logDir, files);
   const auditTimeZone = takeAuditTimeZone(draft, collected.entries);
   if (draft.problems.length > 0) {
@@ -242,7 +243,7 @@ function take(draft: Draft, entry: RawEntry): void {
       return;
     case 'refused':
       draft.problems.push(
-        `${entry.where}: ${entry.key}=${isSecretKey(entry.key) ? secretPlaceholder : quote(entry.value)}: ${meaning.reason}, ${lessSafe}`,
+        `${entry.where}: ${entry.key}=${isSecretKey(entry.key) ? secretPlaceholder : quote(entry.value)}: ${meaning.reason}, ${lessSafe}${meaning.reason.startsWith('unknown key') ? `. ${removeOrCorrect}` : ''}`,
       );
       return;
     case 'server':

@@ -18,6 +18,9 @@ import type { Collected } from './sources.ts';
 
 export const lessSafe = 'and starting without it would be less safe than what was asked for';
 
+/** For a protection that ZooKeeper overlooks too, so that its clients may not be ready for it. */
+export const removeOrCorrect = 'Remove it to serve the same clients as ZooKeeper; correct it only if all are ready';
+
 const tlsIsOff = 'the value is unusable, but TLS is off';
 
 const tlsProtections = ['serverTrustStore', 'crl', 'crlFile', 'ocsp', 'enabledProtocols', 'cipherSuites'] as const;
@@ -39,13 +42,15 @@ export function checkLostProtections(draft: Draft, { entries, overridden }: Coll
   for (const entry of entries) {
     const meaning = meaningOf(entry);
     if (meaning.kind === 'ignored' && meaning.meant !== undefined && isLost(draft, meaning.meant, entry.value))
-      draft.problems.push(`${entry.where}: ${entry.key} has no effect (${meaning.reason}), ${lessSafe}`);
+      draft.problems.push(
+        `${entry.where}: ${entry.key} has no effect (${meaning.reason}), ${lessSafe}. ${removeOrCorrect}`,
+      );
   }
   for (const entry of overridden) {
     const meaning = meaningOf(entry);
     if (meaning.kind === 'row' && isLost(draft, meaning.name, entry.value))
       draft.problems.push(
-        `${entry.where}: has no effect with a configuration file, ${lessSafe}. Set ${meaning.row.key} in the file`,
+        `${entry.where}: has no effect with a configuration file, ${lessSafe}. Set ${meaning.row.key} in the file if all clients are ready; otherwise remove the variable`,
       );
   }
 }

@@ -39,6 +39,7 @@ export interface Collected {
   /** System properties in files and variables that this start does not read. */
   readonly unread: JavaEntries['unread'];
   readonly logDir: string | undefined;
+  readonly startFile: string | undefined;
   readonly problems: string[];
   readonly ignored: { key: string; reason: string }[];
   readonly configFile: string | undefined;
@@ -94,6 +95,7 @@ export function collect(input: LoadInput): Collected {
     ],
     unread: jvm.unread,
     logDir: jvm.logDir,
+    startFile: jvm.startFile,
     overridden: image.entries.filter((entry) => !fromImage.includes(entry)),
     problems,
     ignored,

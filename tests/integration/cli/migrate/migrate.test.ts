@@ -9,6 +9,7 @@ import { corralBesideServer } from '../corral.ts';
 import { clients, differences, unknowns } from '../../../../packages/cli/src/commands/migrate/findings.ts';
 import type { Facts, Member } from '../../../../packages/cli/src/commands/migrate/ensemble-status.ts';
 import { askDetails } from '../../../../packages/cli/src/admin-client/member-details.ts';
+import { exceededLimits, reportedRefusals } from '../../../../packages/cli/src/commands/migrate/refusals.ts';
 import { planReport } from '../../../../packages/cli/src/commands/migrate/reports.ts';
 import { obstacles, outOfTurn, remaining } from '../../../../packages/cli/src/commands/migrate/steps.ts';
 import type { Goal } from '../../../../packages/cli/src/commands/migrate/steps.ts';
@@ -75,6 +76,31 @@ describe('the steps', () => {
 
   it('quote an address with shell metacharacters', () => {
     expect(planReport(well, there, ['-s', "zk1;rm -r '/'"]).text()).toContain(String.raw`-s 'zk1;rm -r '\''/'\''' &&`);
+  });
+});
+
+describe('the check for refused writes and clients', () => {
+  const small = { znode_count: 10, approximate_data_size: 1000 };
+  const huge = { ...small, approximate_data_size: 1e14 };
+  it.each([
+    ['', small, /^ok .*assuming .* memory/],
+    ['', huge, /^problem .*MiB of memory.*treeBytesMax=.*--config/],
+    ['', null, /^note .*not checked/],
+    ['treeBytesMax=0', huge, /^ok/],
+    ['treeBytesMax=2999', small, /^problem/],
+    ['requireClientAuthScheme=sasl', small, /^problem .*Remove the key/],
+    ['requireClientAuthScheme=sasl\nsessionRequireClientSASLAuth=true', small, /^ok/],
+    ['requireClientAuthScheme=sasl\nenforce.auth.enabled=true\nenforce.auth.schemes=sasl', small, /^ok/],
+  ])('judges %j with %j', (lines, metrics, verdict) => {
+    const { members } = ensemble(set(lines), { metrics });
+    const [{ level, text }] = reportedRefusals(members[0], members);
+    expect(`${level} ${text}`).toMatch(verdict);
+  });
+
+  it('names a migrated member whose limit the tree exceeds', () => {
+    const limits = [0, 99, 100].map((limit) => ({ metrics: { tree_size_bytes: 100, tree_limit_bytes: limit } }));
+    const found = exceededLimits(ensemble(...limits, {}).members);
+    expect(found.map(({ text }) => text)).toEqual([expect.stringContaining('server 2')]);
   });
 });
 

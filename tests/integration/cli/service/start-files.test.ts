@@ -2,41 +2,18 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadConfig } from '@corral/server';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { reviewFile } from '../../../../packages/cli/src/commands/doctor/configuration.ts';
-import { resolveZkServer } from '../../../../packages/cli/src/commands/server/zk-server.ts';
-import { plainServerEnv } from '../../../../packages/cli/src/installation/plain-server.ts';
 import type { Context } from '../../../../packages/cli/src/lib/context.ts';
+import { cwd, doctor, mainClass, put, runApache, server, useInstallation, zkServer } from './installation.ts';
 
-let cwd = '';
-const put = (name: string, text: string | Buffer): void => writeFileSync(join(cwd, name), text);
 const flag = '-Dzookeeper.audit.enable=true';
 const plain = `SERVER_JVMFLAGS="${flag}"`;
 const conditional = `if true; then ${plain}; fi`;
-const mainClass = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
-const { PATH } = process.env;
 
-beforeEach(() => {
-  cwd = realpathSync(mkdtempSync(join(tmpdir(), 'corral start-')));
-  for (const dir of ['bin', 'conf']) mkdirSync(join(cwd, dir));
-  put('bin/zkServer.sh', '');
-  put('conf/zoo.cfg', `dataDir=${cwd}/kept\nclientPort=1\n`);
-});
-afterEach(() => rmSync(cwd, { recursive: true }));
-
-async function zkServer(line = 'start', env = {}) {
-  const sink = { write: () => true };
-  const context = { env: { PATH, ...env }, stdout: sink, stderr: sink, script: join(cwd, 'bin/zkServer.sh') };
-  const service = (await resolveZkServer({ argv: line.split(' '), command: [], cwd, context }))!;
-  return loadConfig({ argv: service.argv.slice(1), env: service.context.env, cwd: service.cwd }).config;
-}
-
-const server = async (env = {}, ...argv: string[]) =>
-  loadConfig({ argv, env: await plainServerEnv(argv.at(0), { env, cwd }), cwd });
+useInstallation();
 
 test.each(['start', 'start zoo.cfg', 'start conf/zoo.cfg', 'start --admin-port 2', 'start -DsnapCount=9 conf/zoo.cfg'])(
   'zkServer %s finds the data',
@@ -125,11 +102,6 @@ test.each([plain, '. secure.sh', 'JVMFLAGS=@more', 'JVMFLAGS="$(cat more)"'])(
   },
 );
 
-async function doctor(runStartFiles = false, file = 'conf/zoo.cfg'): Promise<string> {
-  const found = await reviewFile(join(cwd, file), { runStartFiles }, { env: { PATH } } as unknown as Context);
-  return found.map(({ level, text }) => `${level} ${text}`).join('\n');
-}
-
 test('doctor names a setting for which corral server would refuse to start', async () => {
   put('conf/java.env', 'SERVER_JVMFLAGS=-Dzookeeper.snapCount=50000');
   await expect(server({}, 'conf/zoo.cfg')).rejects.toThrow('snapCount=50000');
@@ -164,10 +136,7 @@ test.each([
 });
 
 test('a restart keeps the protections of the ZooKeeper that it stops', async () => {
-  mkdirSync(join(cwd, 'kept'));
-  const apache = spawn('sh', ['-c', 'echo; read line', flag, mainClass, 'conf/zoo.cfg'], { cwd });
-  onTestFinished(() => void apache.kill());
-  await once(apache.stdout, 'data');
+  await runApache([flag]);
   await expect(zkServer('restart')).rejects.toThrow('running ZooKeeper');
   expect(await doctor(true)).toMatch(/^problem .*running ZooKeeper/m);
   put('conf/java.env', `if [ "$1" = start ]; then ${plain}; fi`);

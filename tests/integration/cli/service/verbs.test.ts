@@ -10,8 +10,9 @@ import * as path from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startServer } from '@corral/server';
 import { replaceScripts } from '../../../compat/installations/archive.ts';
+import { aptInstall } from '../../../harness/install.ts';
 import { freePort } from '../../../harness/ports.ts';
-import { corral as bin } from '../../../harness/places.ts';
+import { corral as bin, root } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 import { isFull } from '../../../harness/tier.ts';
 
@@ -179,4 +180,43 @@ test('the command line is the one of zkServer.sh', async () => {
   expect(await zkServer('begin')).toMatchObject({ code: 1, err: expect.stringContaining('Usage: zkServer') as string });
   expect((await zkServer('print-cmd')).out).toContain('corral.js server');
   expect((await zkServer('version')).out).toMatch(/^Corral, version \d/);
+});
+
+test('stop fails beside a ZooKeeper that the pid file does not name, and leaves it running', async () => {
+  fs.mkdirSync(path.join(directory, 'data'));
+  const words = ['org.apache.zookeeper.server.quorum.QuorumPeerMain', 'zoo.cfg'];
+  const apache = spawn('sh', ['-c', 'echo; read line', ...words], { cwd: directory });
+  onTestFinished(() => void apache.kill());
+  await once(apache.stdout, 'data');
+  const { code, err } = await zkServer('stop');
+  expect([code, apache.signalCode]).toEqual([1, null]);
+  expect(err).toContain(`kill ${apache.pid}`);
+});
+
+test("the guide's script finds Node with the PATH of cron", () => {
+  const tools = path.join(directory, 'bin');
+  fs.mkdirSync(tools);
+  for (const name of ['zkServer.sh', 'zkCli.sh']) fs.writeFileSync(path.join(tools, name), '');
+  fs.symlinkSync('/usr/bin/dirname', path.join(tools, 'dirname'));
+  replaceScripts(directory);
+  const output = execFileSync(path.join(tools, 'zkServer.sh'), ['version'], { env: { PATH: tools } });
+  expect(String(output)).toContain('Corral, version');
+});
+
+test('after logrotate, the server continues at the beginning of its log', async () => {
+  await aptInstall(['logrotate']);
+  const shipped = fs.readFileSync(path.join(root, 'deploy/logrotate/corral'), 'utf8');
+  const rules = shipped
+    .replace('/var/lib/corral', path.join(directory, 'data'))
+    .replace('su corral corral', `su ${process.getuid!()} ${process.getgid!()}`);
+  fs.writeFileSync(path.join(directory, 'rules'), rules, { mode: 0o644 });
+  const rotate = () =>
+    execFileSync('/usr/sbin/logrotate', ['--force', '--state', 'state', 'rules'], { cwd: directory });
+  const log = path.join(directory, `data/corral-server-${hostname()}.out`);
+  await zkServer('start');
+  await expect.poll(() => fs.readFileSync(log, 'utf8'), { timeout: 60_000 }).toContain('serving clients');
+  rotate();
+  expect((await zkServer('stop')).out).toContain('STOPPED');
+  expect(String(execFileSync('zcat', [`${log}.1.gz`]))).toContain('serving clients');
+  expect(fs.readFileSync(log, 'utf8')).toMatch(/^\{(?![^]*serving clients)[^]*stop/);
 });

@@ -2,20 +2,23 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ConfigError, loadConfig, voteNotes } from '@corral/server';
+import { ConfigError, loadConfig, reviewTree, voteNotes } from '@corral/server';
 import { isImageConfig, textOf } from '../../installation/files.ts';
 import { inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
-import type { InspectOptions } from '../../installation/inspect.ts';
+import type { InspectOptions, Inspected } from '../../installation/inspect.ts';
 import { serverEnv } from '../../installation/installation.ts';
 import { plainServerEnv } from '../../installation/plain-server.ts';
 import { reviewStartup } from '../../installation/review.ts';
 import type { Findings } from '../../installation/review.ts';
 import type { Context, ProcessState } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
+import { switchProblems } from './switch.ts';
 
 interface ReviewOptions extends InspectOptions {
   /** The server will run in the unit of `init --from`, which has the properties of the start files. */
   readonly isTakeover?: boolean;
+  /** ZooKeeper will take over, so the limits of Corral do not matter. */
+  readonly back?: boolean;
 }
 
 export async function reviewFile(file: string, options: ReviewOptions, context: Context): Promise<Findings> {
@@ -36,7 +39,7 @@ export async function reviewFile(file: string, options: ReviewOptions, context: 
   // Paths may be relative. Variables of files that were only parsed, such as LD_PRELOAD, must not reach a child process.
   context.enter?.({ env: java.output === undefined ? own.env : java.env, cwd: java.cwd });
   try {
-    found.push(...(await review({ argv, env: serverEnv(java), cwd: java.cwd })));
+    found.push(...(await review(argv, java, options)));
   } finally {
     context.enter?.(own);
   }
@@ -66,8 +69,13 @@ async function reviewPlainStart(argv: string[], own: ProcessState, level: 'note'
   }
 }
 
-async function review(input: Parameters<typeof loadConfig>[0]): Promise<Findings> {
+async function review(argv: string[], java: Inspected, { back }: ReviewOptions): Promise<Findings> {
+  const input = { argv, env: serverEnv(java), cwd: java.cwd };
   const found = await reviewStartup(input);
   if (found.some(({ level }) => level === 'problem')) return found;
-  return [...found, ...voteNotes(loadConfig(input)).map((text) => ({ level: 'note' as const, text }))];
+  const loaded = loadConfig(input);
+  for (const text of voteNotes(loaded)) found.push({ level: 'note', text });
+  if (back === true) return found;
+  for (const text of await switchProblems(loaded, java)) found.push({ level: 'problem', text });
+  return [...found, ...reviewTree(loaded)];
 }

@@ -49,7 +49,7 @@ export async function examineHost(file: string, options: InspectOptions, context
 }
 
 async function hostOf(configFile: string, java: Inspected, options: InspectOptions): Promise<Host> {
-  const { cwd, unread, logDir } = java;
+  const { cwd, unread, logDir, startFile } = java;
   refuse(
     java.doubts.length === 0 ? [] : [...java.doubts, `${inspectAdvice}. Or give Java's -D arguments with --jvm-flags`],
   );
@@ -58,7 +58,7 @@ async function hostOf(configFile: string, java: Inspected, options: InspectOptio
   const flags = words.filter((flag) => flag.startsWith('-D'));
   const inputWith = (some: readonly string[]) => ({
     argv: [configFile],
-    env: serverEnv({ env: {}, applied: some.map((text) => ({ text, where: java.source })), unread, logDir }),
+    env: serverEnv({ env: {}, applied: some.map((text) => ({ text, where: java.source })), unread, logDir, startFile }),
     cwd,
   });
   const { auditFile, jaasProperties = {} } = configOf(inputWith(flags));

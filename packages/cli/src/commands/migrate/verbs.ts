@@ -1,6 +1,7 @@
 // Implements the subcommands of `corral migrate`. They are read-only; the operator stops and starts the servers.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Findings } from '../../installation/review.ts';
 import type { Context } from '../../lib/context.ts';
 import { reviewFile } from '../doctor/configuration.ts';
 import { CodedError, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
@@ -11,6 +12,7 @@ import type { GlobalOptions } from '../../connection/with-client.ts';
 import { nameOf } from './findings.ts';
 import { inspectEnsemble } from './ensemble-status.ts';
 import type { Facts } from './ensemble-status.ts';
+import { exceededLimits, reportedRefusals } from './refusals.ts';
 import { planReport, statusReport } from './reports.ts';
 import { obstacles, outOfTurn, remaining } from './steps.ts';
 import type { Goal } from './steps.ts';
@@ -82,21 +84,36 @@ export async function check(member: string | undefined, options: Options, contex
     const general = obstacles(facts, goal);
     const blockers = general.length > 0 || id === null ? general : outOfTurn(id, facts, goal);
     const isMoved = facts.members.some((one) => one.id === id && one.runs === goal.to) && general.length === 0;
-    if (blockers.length === 0 || isMoved || performance.now() >= deadline)
-      return conclude(facts, goal, blockers, options, context);
+    if (blockers.length === 0) return conclude(facts, goal, refusals(facts, goal, options, context), options, context);
+    if (isMoved || performance.now() >= deadline) return conclude(facts, goal, blockers, options, context);
     const reasons = lines(blockers.map((reason) => `waiting: ${reason}`));
     if (reasons !== printed) context.stderr.write(reasons);
     printed = reasons;
   }
 }
 
+/** Waiting does not end these. */
+function refusals(facts: Facts, goal: Goal, { config }: Options, context: Context): string[] {
+  if (goal.to !== 'Corral') return [];
+  const next = remaining(facts, goal).at(0);
+  const reported = next === undefined || config !== undefined ? [] : reportedRefusals(next, facts.members);
+  return printNotes([...exceededLimits(facts.members), ...reported], context);
+}
+
+/** Returns the problems. The tree is noted even if it fits, because the assumed memory may be wrong. */
+function printNotes(found: Findings, context: Context): string[] {
+  const notes = found.filter(
+    ({ level, text }) => level === 'note' || (level === 'ok' && text.includes('the tree takes')),
+  );
+  context.stderr.write(lines(notes.map(({ text }) => `note: ${text}`)));
+  return found.filter(({ level }) => level === 'problem').map(({ text }) => text);
+}
+
 /** Checks this machine's zoo.cfg. Runs once, even with --wait, because waiting cannot fix a file. */
 async function checkFile(file: string, options: Options, context: Context): Promise<void> {
   const found = await reviewFile(file, { ...options, isTakeover: true }, context);
-  const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
-  context.stderr.write(lines(texts('note').map((text) => `note: ${text}`)));
-  if (texts('problem').length > 0)
-    throw new ProblemsFound([`Corral would not serve with ${file}:`, ...texts('problem')].join('\n  '));
+  const problems = printNotes(found, context);
+  if (problems.length > 0) throw new ProblemsFound([`Corral would not serve with ${file}:`, ...problems].join('\n  '));
 }
 
 async function conclude(facts: Facts, goal: Goal, blockers: string[], { output }: Options, context: Context) {

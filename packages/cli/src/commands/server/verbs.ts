@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfigError, dataDirHolder, loadConfig } from '@corral/server';
 import type { Config, LoadedConfig } from '@corral/server';
 import { isAlive, requestStop } from '@corral/server/platform';
+import { apacheOn } from '../../installation/inspect.ts';
 import { processesOf } from '../../installation/java-process.ts';
 import { reviewStartup } from '../../installation/review.ts';
 import type { Context } from '../../lib/context.ts';
@@ -167,6 +168,16 @@ async function stop(loaded: LoadedConfig, service: Service): Promise<number> {
   const file = pidFileOf(config, service);
   context.stdout.write('Stopping zookeeper ... ');
   const found = await running(loaded, service);
+  const apache = found === null ? apacheOn(config.dataDir) : undefined;
+  if (apache !== undefined) {
+    // A supervisor may own it, and would start it again beside Corral.
+    context.stdout.write('FAILED\n');
+    context.stderr.write(
+      `ZooKeeper runs on ${config.dataDir} as process ${apache.pid}, but not by this configuration and ${file}: ` +
+        `stop it with its service manager, or else with: kill ${apache.pid}\n`,
+    );
+    return exitCodes.failed;
+  }
   if (found === null) {
     const old = readPid(file);
     const staleNote =

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { binDirOf, isImageConfig, locate } from '../../installation/files.ts';
-import { lostByRestart } from '../../installation/inspect.ts';
+import { compareWithRunning, lostByRestart } from '../../installation/inspect.ts';
 import { readInstallation, serverEnv } from '../../installation/installation.ts';
 import type { Installation } from '../../installation/installation.ts';
 import { unreadFiles } from '../../installation/unread.ts';
@@ -36,14 +36,15 @@ export async function resolveZkServer(service: Service): Promise<Service | undef
   const argv = withConfigFile(args.slice(1), found, { env, starts, expectsFile });
   const file = configArgument(argv);
   const beside = file === undefined ? [] : unreadFiles(dirname(locate(found.cwd, file)), found.files);
-  if (file !== undefined && verb === 'restart') beside.push(...lostByRestart(locate(found.cwd, file), found));
+  const unread = starts ? [...compareWithRunning([...found.unread, ...beside], file, found.cwd)] : [];
+  if (file !== undefined && verb === 'restart') unread.push(...lostByRestart(locate(found.cwd, file), found));
   context.enter?.(found);
   const again = [...service.command, script ?? 'zkServer', ...words.slice(0, -args.length), 'start-foreground'];
   return {
     ...service,
     argv: [verb, ...argv],
     cwd: found.cwd,
-    context: { ...context, env: serverEnv({ ...found, unread: starts ? [...found.unread, ...beside] : [] }) },
+    context: { ...context, env: serverEnv({ ...found, unread }) },
     ...(found.files.length > 0 && { foreground: [...again, ...argv] }),
   };
 }

@@ -1,0 +1,80 @@
+// What a switch from a serving ZooKeeper would change for its clients. The server itself starts in all of these cases.
+
+import { isIP } from 'node:net';
+import { basename, dirname } from 'node:path';
+import type { Config, LoadedConfig } from '@corral/server';
+import { askSrvr } from '../../admin-client/local-server.ts';
+import { apacheOn, binDirBeside, optionsOf } from '../../installation/inspect.ts';
+import type { Inspected } from '../../installation/inspect.ts';
+import { propertiesOf } from '../../installation/java-options.ts';
+import { pidFileEdits } from '../../installation/unread.ts';
+
+const queryMs = 3000;
+
+type Logins = Pick<Config, 'requiredScheme' | 'requiresSasl' | 'enforceAuthEnabled' | 'enforceAuthSchemes'>;
+
+/** The settings that would refuse clients which ZooKeeper 3.`minor` admits. */
+export function addedLogins(logins: Logins, minor = Infinity): { name: keyof Logins; text: string }[] {
+  const { requiredScheme, requiresSasl, enforceAuthEnabled, enforceAuthSchemes } = logins;
+  const rows = [
+    { name: 'requiredScheme', line: 'requireClientAuthScheme=sasl', isOn: requiredScheme === 'sasl', isKnown: false },
+    { name: 'requiresSasl', line: 'sessionRequireClientSASLAuth=true', isOn: requiresSasl, isKnown: minor >= 6 },
+    { name: 'enforceAuthEnabled', line: 'enforce.auth.enabled=true', isOn: enforceAuthEnabled, isKnown: minor >= 7 },
+  ] as const;
+  const enforced = rows.filter(({ isOn, isKnown }) => isOn && isKnown);
+  if (enforced.some(({ name }) => name === 'requiresSasl' || enforceAuthSchemes.join() === 'sasl')) return [];
+  const otherwise = minor >= 6 ? '. Only if every client uses SASL, set sessionRequireClientSASLAuth=true instead' : '';
+  return rows
+    .filter(({ isOn, isKnown }) => isOn && !isKnown)
+    .map(({ name, line }) => ({
+      name,
+      text: `${line}: the running ZooKeeper ignores this key, but Corral would refuse clients without that login. Remove the key${otherwise}`,
+    }));
+}
+
+export async function switchProblems(loaded: LoadedConfig, java: Inspected): Promise<string[]> {
+  const apache = apacheOn(loaded.config.dataDir);
+  const problems = await loginProblems(loaded, java, apache !== undefined);
+  if (apache === undefined) return problems;
+  const ipv4 = 'java.net.preferIPv4Stack';
+  if (propertiesOf(optionsOf(apache)).get(ipv4)?.toLowerCase() === 'true' && mayOpenIpv6(loaded))
+    problems.push(
+      `the running ZooKeeper (process ${apache.pid}) has -D${ipv4}=true, without which Corral would accept IPv6 too. ` +
+        `Add to ${placeOf(java.startFile)}: export JVMFLAGS="$JVMFLAGS "-D${ipv4}=true`,
+    );
+  // The unit of `init --from` needs no pid file.
+  if (!java.isRunning)
+    for (const line of pidFileEdits(binDirBeside(loaded.configFile!)))
+      problems.push(
+        `${line} sets ZOOPIDFILE, and Corral does not run it: move the line to zkEnv.sh, with the path written out`,
+      );
+  return problems;
+}
+
+const placeOf = (file: string | undefined): string =>
+  file === undefined ? "the server's environment" : `${basename(file)} in ${dirname(file)}`;
+
+async function loginProblems(
+  { config, sources }: LoadedConfig,
+  java: Inspected,
+  hasProcess: boolean,
+): Promise<string[]> {
+  if (addedLogins(config, 0).length === 0) return [];
+  // The port also shows a ZooKeeper of another user or container.
+  const answer = await askSrvr(config, queryMs).catch(() => '');
+  const minor = /^Zookeeper version: 3\.(\d+)(?!.*corral)/.exec(answer)?.[1];
+  if (minor === undefined && !hasProcess) return [];
+  return addedLogins(config, Number(minor ?? Infinity)).map(({ name, text }) => {
+    const again = sources[name] === java.source ? '. Then restart ZooKeeper, or check with --run-start-files' : '';
+    return `${sources[name]}: ${text}${again}`;
+  });
+}
+
+function mayOpenIpv6({ config, ensemble }: LoadedConfig): boolean {
+  const own = ensemble?.config.members.get(ensemble.sid)?.addresses ?? [];
+  const hosts = own.map(({ host }) => (config.quorumListenOnAllIps ? undefined : host));
+  if (config.clientPort !== undefined) hosts.push(config.clientPortAddress);
+  if (config.secureClientPort !== undefined) hosts.push(config.secureClientPortAddress);
+  hosts.push(config.adminAddress, config.metricsAddress);
+  return !config.isIpv4Only && hosts.some((host) => isIP(host ?? '') === 0);
+}
