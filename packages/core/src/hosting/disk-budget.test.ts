@@ -188,3 +188,10 @@ it('abandons a snapshot that does not fit, rather than delay the log', () => {
   expect(server.peakBytes).toBeLessThan(80_000);
   expect(server.longestAppendMs).toBeLessThan(5000);
 });
+
+it('resumes an append as soon as a purge has made room, while the snapshot goes on', () => {
+  const server = rig({ policy: { ...usual, bytesMax: 9 * limit }, treeBytes: 10_000 }).write(100);
+  Object.assign(server, { volumeBytes: server.bytes + 10_500, operationMs: 25 }).write(3, true);
+  expect(server.errors).toEqual([]);
+  expect(server.longestAppendMs).toBeLessThan(5000);
+});

@@ -63,6 +63,8 @@ export class DiskBudget implements DiskMeter {
   #isStopped = false;
   /** Ends the delay of the waiting append. */
   #resume: (() => void) | undefined;
+  /** The room that would end that delay early. */
+  #awaitedRoom: number | undefined;
 
   constructor(parts: BudgetParts) {
     this.#parts = parts;
@@ -105,7 +107,8 @@ export class DiskBudget implements DiskMeter {
     if (this.isIdle) return undefined;
     this.#lead += bytes;
     // Waiting for a snapshot and its purge is better than a full volume. The log also grows by its preallocation.
-    if (bytes + Math.min(this.#lead, preallocatedBytesMax) > this.#logRoom) return this.#delay(delayMs.full);
+    const needed = bytes + Math.min(this.#lead, preallocatedBytesMax);
+    if (needed > this.#logRoom) return this.#delay(delayMs.full, needed);
     if (this.#lead <= Math.min(this.#leadMax, this.#logRoom)) return undefined;
     return this.#delay(Math.min(delayMs.usual, this.#parts.syncLimitMs / 4));
   }
@@ -147,10 +150,11 @@ export class DiskBudget implements DiskMeter {
     this.#advance();
   }
 
-  #delay(ms: number): Task {
+  #delay(ms: number, awaitedRoom?: number): Task {
     return (done) => {
       const { time } = this.#parts;
       const cancel = time.at(time.moment().now + ms, () => this.#resume?.());
+      this.#awaitedRoom = awaitedRoom;
       this.#resume = () => {
         this.#resume = undefined;
         cancel();
@@ -189,6 +193,7 @@ export class DiskBudget implements DiskMeter {
     const { wall } = parts.time.moment();
     const plan = policy && planDisk(usage, { ...policy, makesRoom, incomingBytes }, parts.treeBytes(), wall);
     this.#adopt(plan, usage);
+    if (this.#awaitedRoom !== undefined && this.#awaitedRoom <= this.#logRoom) this.#resume?.();
     if (plan === undefined) return parts.report({ kind: 'checked', plan, removed: [] });
     this.#hasNeededRoom = plan.isShort && (makesRoom || this.#hasNeededRoom);
     // The survey may have missed a snapshot that was in progress.
