@@ -128,7 +128,7 @@ export interface EnsembleHost extends Host {
   truncate(op: DiskOp, zxid: Zxid, aside: Aside | undefined): void;
   /**
    * Writes a snapshot that replaces the history, then removes the old files with `retireHistory`. If `aside` is set,
-   * they are moved into that subdirectory instead. The snapshot includes the old history up to the zxid `shared`
+   * they, or their tail, are saved there first. The snapshot includes the old history up to the zxid `shared`
    * (Infinity for all of it), which stays readable (`keepHistory`).
    */
   installSnapshot(op: DiskOp, source: SnapshotSource, aside: Aside | undefined, shared?: number): void;

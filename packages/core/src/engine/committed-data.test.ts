@@ -106,7 +106,7 @@ describe.each([
     stopAll(cluster);
     for (const sid of [2, 3]) replaceFiles(cluster.node(sid), copy, /./);
     rejoin(cluster);
-    expectKept(cluster.node(1), '/b', kind === 'TRUNC');
+    expectKept(cluster.node(1), '/b', true);
   });
 });
 
@@ -125,7 +125,7 @@ test.each(['SNAP', 'TRUNC'])('a %s keeps a lost value that the ensemble has over
   cluster.pass(5000);
   const kept = copyFiles(cluster.node(1), /discarded-/).map(([, bytes]) => new TextDecoder().decode(bytes));
   expect(kept.join()).toContain('lost');
-  expect(copyFiles(cluster.node(1), /discarded-.*snapshot/).length > 0).toBe(kind === 'SNAP');
+  expect(copyFiles(cluster.node(1), /discarded-.*snapshot/)).toEqual([]);
 });
 
 test('a SNAP keeps the past of a member that only lagged, and discards nothing', () => {

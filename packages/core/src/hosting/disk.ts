@@ -14,7 +14,7 @@ import { newestLogFile, recordHistory } from '../log/newest-log.ts';
 import type { Retained } from '../log/purge.ts';
 import { recover } from '../log/recovery.ts';
 import { retireHistory } from '../log/retire-history.ts';
-import { keepAside } from '../log/keep-aside.ts';
+import { keepBeforeSnap } from '../log/keep-aside.ts';
 import type { Aside } from '../log/keep-aside.ts';
 import { truncateHistory } from '../log/truncate.ts';
 import { Lane } from './lane.ts';
@@ -231,9 +231,10 @@ export class Disk {
   *#install(source: SnapshotSource, aside: Aside | undefined, shared: number): Steps<StoredFile> {
     yield* this.#log.close();
     yield* this.#blocking(() => {
-      if (aside !== undefined) keepAside(this.storage.files, this.dirs, aside);
-      if (this.keepsHistory) keepHistory(this.storage.files, this.dirs, source.zxid, shared);
-      else cutKept(this.storage.files, this.dirs, Math.min(source.zxid, shared));
+      const proved = aside === undefined ? -1 : keepBeforeSnap(this.storage.files, this.dirs, aside);
+      const upTo = Math.max(shared, proved);
+      if (this.keepsHistory) keepHistory(this.storage.files, this.dirs, source.zxid, upTo);
+      else cutKept(this.storage.files, this.dirs, Math.min(source.zxid, upTo));
     });
     const stored = yield* writeSnapshot(this.storage, this.dirs.snapDir, source);
     this.#hasSnapshot = true;

@@ -1,9 +1,12 @@
 // Saves what a TRUNC or SNAP is about to remove. It runs before the first change, so that no crash loses a file.
 
+import { beginsWith } from '../base/beginning.ts';
+import type { Fork } from '../base/beginning.ts';
 import { logFileName, logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import { linkOrCopy } from './files.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { logEndBytes, logFileHeader, logHeaderBytes } from './log-codec.ts';
+import { findCut } from './log-cut.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogSource } from './log-scanner.ts';
 
@@ -12,8 +15,10 @@ export interface Aside {
   readonly name: string;
   /** The history may be wrong or have gaps. All of its files are set aside. */
   readonly isSuspect: boolean;
-  /** None of the removed transactions is known to be committed. */
+  /** For a TRUNC: none of the removed transactions is known to be committed. */
   readonly isTail?: boolean;
+  /** For a SNAP: the snapshot includes this transaction, and no later one here is known to be committed. */
+  readonly fork?: Fork;
 }
 
 /** A file of the history, or with `bytes` a new one. */
@@ -26,6 +31,33 @@ interface Saved {
 const chunkBytes = 1 << 20;
 /** A longer tail stays in its log file, because it would be copied through memory. */
 const tailBytesMax = 128 << 20;
+
+/**
+ * Saves only the tail if the log proves that the leader has everything before it, and otherwise the whole history.
+ * Returns the zxid up to which that is proved, or -1.
+ */
+export function keepBeforeSnap(files: Files, dirs: HistoryDirs, aside: Aside): number {
+  const { name, fork } = aside;
+  const offset = fork && tailOffset(files, dirs, fork);
+  if (fork === undefined || offset === undefined) {
+    keepAside(files, dirs, aside);
+    return -1;
+  }
+  keepTail(files, dirs, name, fork.zxid, offset);
+  return fork.zxid;
+}
+
+/** The end of the fork's record in its log. Undefined if no record matches, or if a snapshot has later transactions. */
+function tailOffset(files: Files, { snapDir, logDir }: HistoryDirs, { zxid, beginning }: Fork): number | undefined {
+  if (snapshotsIn(files.list(snapDir)).some((snapshot) => snapshot.zxid > zxid)) return undefined;
+  const name = logFilesIn(files.list(logDir)).findLast((log) => log.zxid <= zxid)?.name;
+  if (name === undefined) return undefined;
+  const { lastOffset } = findCut(files, `${logDir}/${name}`, zxid);
+  const record = new LogScanner(sourceOf(files, { dir: logDir, name }), lastOffset).next();
+  if (record === undefined) return undefined;
+  const payload = record.bytes.subarray(record.start, record.payloadEnd);
+  return beginsWith({ payload }, beginning) ? record.end : undefined;
+}
 
 /** Saves a history on which a server can start. The second newest snapshot is in case the newest is unreadable. */
 export function keepAside(files: Files, dirs: HistoryDirs, { name, isSuspect }: Aside): void {

@@ -13,13 +13,15 @@ interface Cut {
   readonly offset: number;
   /** Zxid of the last record that the truncation keeps. */
   readonly last: Zxid | undefined;
+  /** File offset of that record. */
+  readonly lastOffset?: number;
 }
 
 export function findCut(files: Files, path: string, zxid: number): Cut {
   const scanner = new LogScanner({ size: files.size(path), read: (at, length) => files.read(path, at, length) });
   let cut: Cut = { path, offset: logHeaderBytes, last: undefined };
   for (let record = scanner.next(); record !== undefined && record.zxid <= zxid; record = scanner.next())
-    cut = { path, offset: record.end, last: record.zxid };
+    cut = { path, offset: record.end, last: record.zxid, lastOffset: record.offset };
   return cut;
 }
 

@@ -5,7 +5,7 @@ import type { RecoveryTarget } from './recovery.ts';
 import { MemoryFiles } from './testing/memory-files.ts';
 import { history, logOf, snapshotOf } from './testing/sample.ts';
 import { truncateHistory } from './truncate.ts';
-import { keepAside, keepTail } from './keep-aside.ts';
+import { keepAside, keepBeforeSnap, keepTail } from './keep-aside.ts';
 
 const dirs = { snapDir: 'data', logDir: 'data' };
 const nothing: RecoveryTarget = {
@@ -111,4 +111,22 @@ test.each([
   files.rewrite('data/log.9', 40, Uint8Array.of(0xee));
   save();
   expect(files.list('data/cut-2')).toContain('log.9');
+});
+
+/** The beginning follows the file's header and the record's checksum and length. */
+const forkAt = (zxid: number) => ({ zxid: zxid as Zxid, beginning: logOf(history(zxid).slice(-1)).slice(28, 56) });
+
+test.each([9, 11])('a SNAP saves only the records after a matching fork at %d', (zxid) => {
+  expect(keepBeforeSnap(files, dirs, { ...aside, fork: forkAt(zxid) })).toBe(zxid);
+  const saved = files.list('data/cut').map((name) => files.read(`data/cut/${name}`, 0, 9999));
+  expect(saved).toEqual([logOf(history(12).slice(zxid), 12)]);
+});
+
+test.each([
+  ['has another time', { ...forkAt(10), beginning: forkAt(10).beginning.fill(0, -1) }],
+  ['is not in the log', forkAt(13)],
+  ['precedes a snapshot', forkAt(8)],
+])('a SNAP saves the whole history if the fork %s', (_, fork) => {
+  expect(keepBeforeSnap(files, dirs, { ...aside, fork })).toBe(-1);
+  expect(recover(files, { snapDir: 'data/cut', logDir: 'data/cut' }, () => nothing).lastZxid).toBe(12);
 });

@@ -10,7 +10,7 @@ const systemPrefix = encodeText(`${systemPaths.zookeeper}/`);
 
 /**
  * True if the history of `later` includes the last change of `tree`: by the leader's word up to `shared`, or by a zxid in
- * a node. A restored ensemble can use a zxid twice, so the version counters must agree too.
+ * a node. A restored ensemble can use a zxid twice, so the versions and times must agree too.
  */
 export function supersedes(later: ReadView, tree: ReadView, shared = 0): boolean {
   const [ours, theirs] = [new SnapshotNode(), new SnapshotNode()];
@@ -85,7 +85,9 @@ function reaches(tree: ReadView, zxid: Zxid, epoch: number): boolean {
 }
 
 const isLater = (theirs: SnapshotNode, ours: SnapshotNode): boolean =>
-  (theirs.version === ours.version ? theirs.mzxid === ours.mzxid : ((theirs.version - ours.version) | 0) > 0) &&
+  (theirs.version === ours.version
+    ? theirs.mzxid === ours.mzxid && theirs.mtime === ours.mtime
+    : ((theirs.version - ours.version) | 0) > 0) &&
   theirs.aversion >= ours.aversion &&
   theirs.cversion >= ours.cversion;
 

@@ -8,7 +8,7 @@
 
 import { formatZxid, zxidNone } from '@corral/protocol';
 import type { Notification, QuorumPacket, Zxid } from '@corral/protocol';
-import { beginningOf } from './leading/sync-plan.ts';
+import { beginsWith } from '../base/beginning.ts';
 import type { MemberState } from './member-state.ts';
 import type { RoleOwner } from './zab.ts';
 
@@ -77,7 +77,7 @@ export class Divergence {
   checkShared(leader: number, { zxid, data }: QuorumPacket): void {
     const { history, replacement, now } = this.#local;
     const own = history.at(history.indexAfter(zxid) - 1);
-    if (own?.zxid !== zxid || data === null || beginningOf(own).every((byte, i) => byte === data[i])) return;
+    if (own?.zxid !== zxid || data === null || beginsWith(own, data)) return;
     this.mustKeep = true;
     const what = `history differs from leader ${leader} (same zxid, different transaction): requesting a snapshot`;
     this.#local.note('error', `${what}; ${whereKept}`, { leader, zxid: formatZxid(zxid) });

@@ -2,7 +2,7 @@ import { zxidOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { History, follows, isEpochStart } from './history.ts';
-import { planSync } from './leading/sync-plan.ts';
+import { isDiffTooLongForApache, planSync } from './leading/sync-plan.ts';
 
 const payload = (): Uint8Array => new Uint8Array(10);
 
@@ -106,4 +106,11 @@ test('a returning learner truncates the uncommitted first proposals of an epoch'
 
 test('two empty servers synchronize with an empty DIFF', () => {
   expect(planSync(historyOf(z(0, 0)), z(0, 0), z(0, 0))).toEqual({ kind: 'DIFF', after: 0 });
+});
+
+test('a DIFF is too long for Apache beyond 20,000 transactions, unless the snapshot is much larger', () => {
+  const history = historyOf(z(1, 0), ...Array.from({ length: 20_002 }, (_, i) => z(1, i + 1)));
+  expect(isDiffTooLongForApache(history, z(1, 2), 1000)).toBe(false);
+  expect(isDiffTooLongForApache(history, z(1, 1), 1000)).toBe(true);
+  expect(isDiffTooLongForApache(history, z(1, 1), 1_000_000)).toBe(false);
 });

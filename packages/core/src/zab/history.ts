@@ -4,6 +4,7 @@
 import { epochOf, zxidOf, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { Entry } from '../contract/effects.ts';
+import { beginningOf } from '../base/beginning.ts';
 import { invariant } from '../base/invariant.ts';
 import { follows, isEpochStart } from '../base/continuity.ts';
 import { EntryRing } from './entry-ring.ts';
@@ -15,6 +16,13 @@ export interface HistoryLimits {
   readonly entries: number;
   /** Size above which committed entries are dropped, even if fewer than `entries` remain. */
   readonly bytes: number;
+}
+
+/** The last transaction of a finished epoch. */
+interface EpochEnd {
+  readonly zxid: Zxid;
+  /** Undefined if the transaction was not in memory when the next epoch began. */
+  readonly beginning: Uint8Array | undefined;
 }
 
 const epochEndsMax = 64;
@@ -47,8 +55,8 @@ export class Replacement {
 export class History {
   readonly #limits: HistoryLimits;
   #entries = new EntryRing();
-  /** The last zxids of the most recent finished epochs, including evicted ones. */
-  #epochEnds: Zxid[] = [];
+  /** The ends of the most recent finished epochs, including evicted ones. */
+  #epochEnds: EpochEnd[] = [];
   /** The zxid before the oldest entry. Always `base <= last`. */
   base: Zxid;
   /** Zxid of the newest entry, or `base` if there is none. It may not be durable yet. */
@@ -109,9 +117,16 @@ export class History {
       zxid,
       last: this.last,
     });
-    if (zxid !== this.last + 1) this.#epochEnds = [...this.#epochEnds, this.last].slice(-epochEndsMax);
+    if (zxid !== this.last + 1) this.#endEpoch();
     this.#entries.push(entry);
     this.last = zxid;
+  }
+
+  #endEpoch(): void {
+    const entry = this.at(this.length - 1);
+    // A copy, because the memory of an evicted entry is reused.
+    const end = { zxid: this.last, beginning: entry && beginningOf(entry).slice() };
+    this.#epochEnds = [...this.#epochEnds, end].slice(-epochEndsMax);
   }
 
   /** Index of the first entry after `zxid`; `length` if there is none. */
@@ -126,6 +141,11 @@ export class History {
       else high = middle;
     }
     return low;
+  }
+
+  /** Estimates the size of the entries after `zxid`. */
+  bytesAfter(zxid: Zxid): number {
+    return this.bytes * (1 - this.indexAfter(zxid) / Math.max(1, this.length));
   }
 
   /** The highest zxid of this history that is at most `zxid`, which may be past its end or between two epochs. */
@@ -144,7 +164,13 @@ export class History {
 
   /** True if this history is known to have gone through `zxid` in an earlier epoch, even if that entry is evicted. */
   hasPassed(zxid: Zxid): boolean {
-    return zxid > zxidZero && this.#epochEnds.some((end) => end >= zxid && epochOf(end) === epochOf(zxid));
+    return zxid > zxidZero && this.#epochEnds.some((end) => end.zxid >= zxid && epochOf(end.zxid) === epochOf(zxid));
+  }
+
+  /** The beginning of the last transaction up to `zxid` that is in memory or ended an epoch. */
+  lastBeginningUpTo(zxid: Zxid): Uint8Array | undefined {
+    const entry = this.at(this.indexAfter(zxid) - 1);
+    return entry ? beginningOf(entry) : this.#epochEnds.findLast((end) => end.zxid <= zxid)?.beginning;
   }
 
   /** Drops all entries after `zxid`. */
@@ -153,7 +179,7 @@ export class History {
       zxid,
       committed: this.#committed,
     });
-    this.#epochEnds = this.#epochEnds.filter((end) => end < zxid);
+    this.#epochEnds = this.#epochEnds.filter((end) => end.zxid < zxid);
     const kept = this.indexAfter(zxid);
     while (this.length > kept) this.#entries.dropNewest();
     this.last = this.at(kept - 1)?.zxid ?? this.base;

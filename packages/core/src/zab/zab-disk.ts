@@ -5,11 +5,13 @@ import { epochOf, formatZxid, zxidHex, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
 import type { Aside, DiskOp, EnsembleHost, Entry } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
+import type { Fork } from '../base/beginning.ts';
 import type { Divergence } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
 import type { MemberState } from './member-state.ts';
 import { LogBatches } from './log-batches.ts';
 import { batchBytesMax } from './queue-limits.ts';
+import type { SnapData } from './snap-data.ts';
 import type { Application, IncomingSnapshot } from './zab.ts';
 
 const keys = { acceptedEpoch: 'accepted', currentEpoch: 'current', historyId: 'historyId' } as const;
@@ -179,9 +181,8 @@ export class ZabDisk {
    * Keeps a history that has transactions which the leader lacks. By Zab they are uncommitted, but only if no quorum
    * has lost data, and this server cannot know that.
    */
-  #aside(kind: 'TRUNC' | 'SNAP', to: Zxid): Aside {
-    const { history } = this.#local;
-    const { last } = history;
+  #aside(kind: 'TRUNC' | 'SNAP', to: Zxid, fork?: Fork): Aside {
+    const { last } = this.#local.history;
     const name = `discarded-${zxidHex(last)}`;
     const meaning =
       epochOf(last) === 0
@@ -189,9 +190,18 @@ export class ZabDisk {
         : 'After a leader failure they are uncommitted; after a restore or a loss of data they may be the only copy';
     const what = `${kind} to ${formatZxid(to)} removes transactions up to ${formatZxid(last)} that the leader may lack`;
     this.#local.note('warn', `${what}: they are kept in version-2/${name}. ${meaning}`);
+    const aside = { name, isSuspect: false };
+    if (kind === 'TRUNC') return { ...aside, isTail: this.#isTailAfter(to) };
+    return fork !== undefined && fork.zxid <= to && this.#isTailAfter(fork.zxid) ? { ...aside, fork } : aside;
+  }
+
+  /** True if there are transactions after `zxid`, and none of them is known to be committed. */
+  #isTailAfter(zxid: Zxid): boolean {
+    const { history } = this.#local;
+    if (zxid >= history.last || zxid < history.committedTxn) return false;
     // A leader proposes only after it has committed the earlier epochs.
-    const first = (to >= history.base ? history.at(history.indexAfter(to))?.zxid : undefined) ?? to;
-    return { name, isSuspect: false, isTail: epochOf(first) > 0 && epochOf(first) === epochOf(last) };
+    const first = zxid >= history.base ? history.zxidAt(history.indexAfter(zxid)) : zxid;
+    return epochOf(first) > 0 && epochOf(first) === epochOf(history.last);
   }
 
   /** Reloads the state from disk, because the tree contains truncated transactions. */
@@ -204,8 +214,8 @@ export class ZabDisk {
     this.#parts.host.reload(op, () => reload.makeTarget());
   }
 
-  /** Replaces the local state with a leader's snapshot. `shared`: the leader has the local history up to this zxid. */
-  install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void, shared: Zxid = zxidZero): void {
+  /** Replaces the local state with a leader's snapshot. */
+  install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void, { includesLearner, fork }: SnapData = {}): void {
     invariant(this.batches.idle, 'a history is not replaced while it is written', { zxid });
     const { host, app, divergence } = this.#parts;
     const { history, replacement, vote, epochs } = this.#local;
@@ -219,13 +229,14 @@ export class ZabDisk {
       this.#parts.replaced();
     };
     const source = snapshot.source(zxid);
+    const shared = includesLearner === true ? history.last : zxidZero;
     const hasLast = shared >= history.last || (epochOf(zxid) === epochOf(history.last) && zxid >= history.last);
     // The tree does not show logged transactions that are not applied yet.
     const isTailKept = hasLast || this.#isFromThisLeader(app.applied);
     let aside: Aside | undefined;
     if (divergence.mustKeep) aside = { name: `differing-${zxidHex(history.last)}`, isSuspect: true };
     else if (history.last !== zxidZero && !(isTailKept && snapshot.supersedesLocal(shared)))
-      aside = this.#aside('SNAP', zxid);
+      aside = this.#aside('SNAP', zxid, fork);
     let kept = -1;
     if (!divergence.mustKeep && history.last !== zxidZero)
       kept = hasLast && aside === undefined ? Infinity : snapshot.lastShared(aside === undefined);

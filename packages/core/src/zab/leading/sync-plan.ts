@@ -30,22 +30,20 @@ export function planSync(history: History, last: number, committed: Zxid, isCorr
     return isTail ? { kind: 'TRUNC', to: committed } : { kind: 'SNAP' };
   }
   if (zxid >= history.base && history.continues(zxid)) return { kind: 'DIFF', after: zxid };
-  // The tail of a failed leader. Apache sends a SNAP, before which a Corral learner would set its whole history aside.
+  // The tail of a failed leader. Apache sends a SNAP, but a Corral learner can take a DIFF across epochs after a TRUNC.
   const to = history.at(history.indexAfter(zxid) - 1)?.zxid ?? zxidZero;
   return isCorral && epochOf(to) > 0 && epochOf(to) === epochOf(zxid) ? { kind: 'TRUNC', to } : { kind: 'SNAP' };
 }
 
-/** The data of a SNAP that tells a Corral learner that the leader's history includes its last zxid. */
-export const includesLearner: Uint8Array = Uint8Array.of(1);
+/** An Apache learner takes a DIFF of this many transactions whatever the size of the tree. */
+const shortDiffEntries = 20_000;
+/** The default of Apache's setting: its leaders send a DIFF from the log up to this share of a snapshot. */
+const snapshotSizeFactor = 0.33;
 
-/** Size of session id, cxid, zxid and time at the start of a transaction. */
-const beginningBytes = 28;
-
-/**
- * Identifies a transaction. The zxid is not enough if an epoch was used twice, which can happen when restoring an old
- * backup rolls back a member's accepted epoch.
- */
-export const beginningOf = ({ payload }: Entry): Uint8Array => payload.subarray(0, beginningBytes);
+/** An Apache learner holds a whole DIFF in memory, as objects, so a long one costs it more than a small snapshot. */
+export const isDiffTooLongForApache = (history: History, after: Zxid, treeBytes: number): boolean =>
+  history.length - history.indexAfter(after) > shortDiffEntries &&
+  history.bytesAfter(after) > snapshotSizeFactor * treeBytes;
 
 /** Send backlog, in bytes, at which a DIFF pauses. */
 export const syncBacklogMax = 1 << 20;

@@ -15,6 +15,7 @@ import {
 } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
 import { Broadcast } from './broadcast.ts';
+import { beginningOf } from '../../base/beginning.ts';
 import { invariant } from '../../base/invariant.ts';
 import { historyIdStatus } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
@@ -23,16 +24,11 @@ import { logLearner } from './learner-log.ts';
 import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import { isDiffTooLong } from './slow-learners.ts';
-import {
-  beginningOf,
-  includesLearner,
-  planSync,
-  snapshotBacklogMax,
-  syncBacklogMax,
-  writeCommitted,
-} from './sync-plan.ts';
+import { isDiffTooLongForApache, planSync, snapshotBacklogMax, syncBacklogMax, writeCommitted } from './sync-plan.ts';
+import type { SyncPlan } from './sync-plan.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
+import { encodeSnapData } from '../snap-data.ts';
 
 export class Synchronizer {
   readonly #leading: Leading;
@@ -98,10 +94,8 @@ export class Synchronizer {
     const { app } = this.#parts;
     if (this.dropIfIncompatible(learner)) return;
     this.#updateRoster();
-    const { history, options } = this.#local;
-    const plan = options.forceSnapshotSync
-      ? ({ kind: 'SNAP' } as const)
-      : planSync(history, learner.lastZxid, this.#committed, learner.software === 'corral');
+    const { history } = this.#local;
+    const plan = this.#plan(learner);
     const { out } = learner;
     learner.sync = plan.kind;
     this.#local.stats.synchronizing(plan.kind, this.#leading.learners.values());
@@ -124,7 +118,7 @@ export class Synchronizer {
           out,
           packetTypes.snap,
           app.applied,
-          learner.software === 'corral' && history.hasPassed(learner.lastZxid) ? includesLearner : null,
+          learner.software === 'corral' ? encodeSnapData(history, learner.lastZxid, app.applied) : null,
         );
         break;
     }
@@ -135,6 +129,15 @@ export class Synchronizer {
       to: formatZxid(this.#committed),
     });
     this.feed(learner);
+  }
+
+  #plan({ software, lastZxid }: LearnerProgress): SyncPlan {
+    const { history, options } = this.#local;
+    const isCorral = software === 'corral';
+    if (options.forceSnapshotSync) return { kind: 'SNAP' };
+    const plan = planSync(history, lastZxid, this.#committed, isCorral);
+    if (isCorral || plan.kind !== 'DIFF') return plan;
+    return isDiffTooLongForApache(history, plan.after, this.#parts.app.treeBytes) ? { kind: 'SNAP' } : plan;
   }
 
   /** Drops a learner that would serve its clients without the access rules. */
@@ -210,8 +213,7 @@ export class Synchronizer {
     const { commitLogBytes } = this.#local.options;
     if (isDiffTooLong(learner, this.#parts)) return commitLogBytes;
     // A SNAP goes in short steps, unless the writes that the learner needs afterward pile up.
-    const { history } = this.#local;
-    const behindBytes = history.bytes * (1 - history.indexAfter(learner.cursor) / Math.max(1, history.length));
+    const behindBytes = this.#local.history.bytesAfter(learner.cursor);
     const isPaced = learner.snapshot !== undefined && behindBytes < commitLogBytes / 8;
     return Math.min(commitLogBytes, isPaced ? snapshotBacklogMax : syncBacklogMax);
   }

@@ -4,8 +4,8 @@
 import { ProtocolError, epochOf, formatZxid, parseEnsembleConfig, parseRoster, readNewLeader } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, QuorumPacket, Zxid } from '@corral/protocol';
 import { historyIdStatus } from '../history-identity.ts';
-import { includesLearner } from '../leading/sync-plan.ts';
 import type { RoleParts } from '../role-parts.ts';
+import { decodeSnapData } from '../snap-data.ts';
 import type { Intake } from './intake.ts';
 import { enterEpoch, checkKeepsCommitted } from './learner-safety.ts';
 
@@ -73,8 +73,8 @@ export class Synchronization {
 
   snap({ zxid, data }: QuorumPacket): void {
     this.#begin('SNAP');
-    const { local, disk, app, node } = this.#parts;
-    const shared = data?.[0] === includesLearner[0] ? local.history.last : undefined;
+    const { disk, app, node } = this.#parts;
+    const snapData = decodeSnapData(data);
     checkKeepsCommitted(this.#parts, this.#leader, zxid);
     const snapshot = app.receiveSnapshot();
     this.#intake.stream(snapshot, () => {
@@ -90,7 +90,7 @@ export class Synchronization {
             this.#reached(zxid);
             done();
           },
-          shared,
+          snapData,
         ),
       );
     });
