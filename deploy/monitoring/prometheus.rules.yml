@@ -90,6 +90,19 @@ groups:
           summary: 'The disk of {{ $labels.directory }} on {{ $labels.instance }} is nearly full, or will be within a day'
           description: A server that cannot write its log stops.
 
+      # The tails that failed leaders leave are far smaller than either bound.
+      - alert: CorralSetAsideData
+        expr: |
+          set_aside_bytes{job="corral"} > (disk_free_bytes{job="corral"} >= 0) / 10
+          or set_aside_bytes{job="corral"} > 2 ^ 30
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has set {{ $value | humanize1024 }}B of data aside'
+          description: >-
+            The server never deletes it, because it may be the only copy of some writes. List it with
+            `corral doctor --data-dir`, check it, and then move it or run `corral purge --set-aside`.
+
       - alert: CorralTreeNearLimit
         expr: tree_size_bytes{job="corral"} / (tree_limit_bytes{job="corral"} > 0) >= 0.8
         labels: { severity: warning }
