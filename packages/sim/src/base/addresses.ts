@@ -19,3 +19,5 @@ export const sidOfName = (name: string): number => name.charCodeAt(0) - 0x40;
 
 /** The snapshots and logs from before a SNAP. */
 export const keptDir = '/data/history';
+
+export const onlyVoterFile = `${dataDir}/onlyVoter`;

@@ -230,7 +230,11 @@ export class Auditor {
       known.add(zxid);
       state.snapshotTaken(this.ghost, view, zxid, this.#digestOfSnapshot(sid, zxid));
     }
-    for (const zxid of known) if (!history.snapshots.includes(zxid)) known.delete(zxid);
+    for (const zxid of known) {
+      if (history.snapshots.includes(zxid)) continue;
+      known.delete(zxid);
+      this.#asides.get(sid)!.snapshotRemoved(zxid);
+    }
     state.checkRestorable(this.ghost, view);
     state.checkDurability(this.ghost);
   }

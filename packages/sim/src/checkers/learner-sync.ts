@@ -13,6 +13,8 @@ const syncs: ReadonlySet<string> = new Set<Sync>(['diff', 'trunc', 'snap']);
 export class LearnerSync {
   /** Epoch that was announced on this connection. */
   epoch = 0;
+  /** The learner's last zxid, from its ACKEPOCH. */
+  reportedLast = 0;
   /** Offset of the end of UPTODATE in the leader's stream. */
   serveAt = Infinity;
   readonly learner: ServerView;

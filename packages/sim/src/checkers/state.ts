@@ -1,9 +1,10 @@
-// Invariants 10, 12, 13, 16, 19, 20 and 22: applied state, and the durability of commits.
+// Invariants 10, 12, 13, 16, 19, 20, 22 and 79: applied state, and the durability of commits.
 
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
 import { epochOfZxid, hex } from '../ghost/ghost.ts';
 import type { SimFile } from '../disk/sim-file.ts';
 import type { LoggedTxn } from '../ghost/durable-history.ts';
+import type { LearnerSync } from './learner-sync.ts';
 import { commit } from './proposals.ts';
 
 /** Called when a server's last applied zxid changes. */
@@ -169,6 +170,17 @@ export function truncationRequested(ghost: Ghost, view: ServerView, epoch: numbe
   const committed = (view.committedAtTrunc = ghost.committedBy(epoch));
   view.heldAtTrunc =
     ghost.committed.findLast(({ zxid, hash }) => zxid <= committed && ghost.has(view, zxid, hash))?.zxid ?? 0;
+}
+
+/**
+ * Invariant 79: a TRUNC stays within one epoch, or cuts the leader's own proposals. A leader cannot know where another
+ * epoch began. That matters only after a quorum has lost data, so no other rule shows it.
+ */
+export function checkTruncPoint(ghost: Ghost, leader: number, sync: LearnerSync, to: number): void {
+  const { learner, epoch, reportedLast } = sync;
+  if ([epochOfZxid(ghost.lastTxnAt(to)), epoch].includes(epochOfZxid(reportedLast))) return;
+  const facts = `leader ${leader} of epoch ${epoch} truncates server ${learner.sid} from ${hex(reportedLast)} to ${hex(to)}`;
+  ghost.fail(79, 'TRUNC within an epoch', facts);
 }
 
 /** Invariant 19: a TRUNC removes no committed transaction, and durably removes everything after `to`. */

@@ -15,7 +15,7 @@ import { checkLabelsSent } from './labels.ts';
 import { LearnerSync } from './learner-sync.ts';
 import * as proposals from './proposals.ts';
 import { checkLeaderKey } from './session-key.ts';
-import { truncationRequested } from './state.ts';
+import { checkTruncPoint, truncationRequested } from './state.ts';
 
 const ignore = (): undefined => undefined;
 
@@ -152,6 +152,7 @@ export class WireAuditor implements NetworkWatcher {
       case 'labels':
         return checkLabelsSent(ghost, learner.sid, leader.sid, session.serveAt < Infinity);
       case 'ackEpoch':
+        session.reportedLast = zxid;
         return epochs.promised(ghost, learner, leader.sid, session.epoch, readAckEpoch(packet.data), zxid);
       case 'ack':
         if (counterOfZxid(zxid) === 0) epochs.hasHistory(ghost, learner, leader.sid, epochOfZxid(zxid));
@@ -178,6 +179,8 @@ export class WireAuditor implements NetworkWatcher {
           ghost.configure(attempt.config);
         checkLeaderKey(ghost, attempt);
         return epochs.sentNewLeader(ghost, attempt);
+      case 'trunc':
+        return checkTruncPoint(ghost, leader.sid, session, packet.zxid);
       case 'snap':
         // A leader that sends a zxid of its own epoch is established. If it alone is a quorum, this is the first
         // evidence.

@@ -125,13 +125,14 @@ export const marks = [
   ...['a disk hangs while leading', 'a disk hangs while following', 'a disk hangs while observing'],
   'a disk hangs while standalone',
   ...['procedure growOneVoter', 'procedure loseEpochs', 'procedure shareVolumes', 'procedure leakNodes'],
+  'procedure failLeaders',
   'a slow leader hands over',
   'a learner serves more than syncLimit behind',
   'an isolated leader gets a sync after a follower has lagged',
   'voters wait for an absent one to restore their votes',
   // Coverage points for finite volumes, set-aside data and the memory of the tree.
   ...['fault neighbor', 'a server purges for its own writes', 'a member restarts after a full volume'],
-  ...['a cut transaction is set aside', 'a volume with set-aside data is full'],
+  ...['a cut transaction is set aside', 'a SNAP sets only a tail aside', 'a volume with set-aside data is full'],
   ...['the compactor moves values', 'a full tree refuses a create'],
   // Coverage points for the types and outcomes of transactions.
   ...['txn create', 'txn delete', 'txn setData', 'txn multi', 'txn error', 'txn createSession', 'txn closeSession'],

@@ -6,7 +6,7 @@ import { adler32, decodeText } from '@corral/protocol';
 import type { SimDisk } from '../disk/disk.ts';
 import { hashBytes } from '../base/trace.ts';
 import type { SimFile } from '../disk/sim-file.ts';
-import { dataDir } from '../base/addresses.ts';
+import { dataDir, onlyVoterFile } from '../base/addresses.ts';
 
 export interface LoggedTxn {
   readonly zxid: number;
@@ -92,6 +92,11 @@ export class DurableHistory {
   get currentEpoch(): number {
     this.#refresh();
     return this.#epochs.current;
+  }
+
+  /** The epoch in which the server has recorded that it is the only voter; 0 if there is none. */
+  get onlyVoter(): number {
+    return this.#number(onlyVoterFile);
   }
 
   /** The durable key from which session passwords are derived; empty if there is none. */

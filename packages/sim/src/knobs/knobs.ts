@@ -96,7 +96,7 @@ const most = new Map([
   ['keeper', 2],
   ['threads', 8],
   ['drill', 4],
-  ['procedure', 12],
+  ['procedure', 13],
   ['compactions', 100],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
 ]);

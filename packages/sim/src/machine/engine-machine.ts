@@ -3,7 +3,7 @@
 import { snapshotBytesOf } from '@corral/core';
 import type { Input, Member, Moment, Replica, SnapshotSource } from '@corral/core';
 import type { Zxid } from '@corral/protocol';
-import type { ClientConnection, Machine } from './machine.ts';
+import type { ClientConnection, Machine, Tree } from './machine.ts';
 
 const holeBytes = 128;
 
@@ -22,6 +22,9 @@ export class EngineMachine<E extends Member | Replica> {
   }
   get acceptsClients(): boolean {
     return this.engine.isServing;
+  }
+  get tree(): Tree {
+    return this.engine.inspect().state.tree;
   }
   get digest(): bigint {
     return this.engine.inspect().tree.digest.value;

@@ -16,6 +16,7 @@ import type { Ghost } from '../ghost/ghost.ts';
 import type { Knobs } from '../knobs/knobs.ts';
 
 export type { DiskOp };
+export type Tree = RestoredState['tree'];
 export type Role = 'looking' | 'leading' | 'following' | 'observing';
 
 /** A live view of a client connection. */
@@ -48,6 +49,7 @@ export interface Machine {
   readonly applied: Zxid;
   /** Last zxid appended to the server's log, durable or not. */
   readonly logged: Zxid;
+  readonly tree?: Tree;
   /** Digest of the tree in memory. */
   readonly digest: bigint;
   /** Returns a znode's data from the in-memory tree; undefined if there is none. */

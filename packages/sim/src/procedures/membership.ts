@@ -1,6 +1,8 @@
 // Grows and shrinks an ensemble, and replaces its disks, while a client writes.
 
-import { zxidZero } from '@corral/protocol';
+import { PlainFiles } from '@corral/core';
+import { encodeText, zxidZero } from '@corral/protocol';
+import { onlyVoterFile } from '../base/addresses.ts';
 import { SimClient } from '../clients/clients.ts';
 import type { Reconfig } from '../clients/clients.ts';
 import { changeMembers } from '../clients/reconfigurations.ts';
@@ -43,6 +45,7 @@ export function growOneVoter(operator: Operator): void {
     if (random.chance(10)) hangAlone(operator, old);
     operator.stopAll();
   }
+  const { onlyVoter } = ghost.server(old.sid).history;
   cluster.manualConfigs.delete(old.sid);
   operator.servers = servers;
   ghost.committedAlone = ghost.lastCommitted;
@@ -61,6 +64,22 @@ export function growOneVoter(operator: Operator): void {
   operator.disturb();
   operator.expectService('growing an ensemble of one');
   operator.write(1);
+  if (cluster.violation === undefined && ghost.lastCommitted > ghost.committedAlone)
+    restartWithStaleRecord(operator, old, onlyVoter);
+}
+
+/** Invariant 80: if the ensemble had grown under Apache, the file `onlyVoter` would be unchanged. */
+function restartWithStaleRecord(operator: Operator, old: SimNode, epoch: number): void {
+  const { cluster } = operator;
+  const { ghost, wire } = cluster.auditor;
+  old.kill('stopped by the operator');
+  new PlainFiles(old.disk).writeDurably(onlyVoterFile, encodeText(`${epoch}`));
+  wire.votes.delete(old.sid);
+  old.start();
+  cluster.runUntil(() => wire.votes.has(old.sid), cluster.knobs.initLimitMs);
+  if (wire.votes.get(old.sid)?.summary?.wasOnlyVoter === true)
+    ghost.fail(80, 'only voter', `server ${old.sid} claims to be the only voter after commits with others`);
+  operator.expectService('a start with a stale onlyVoter file');
 }
 
 /** Lists the voters `next` in every zoo.cfg, with a rolling restart. */

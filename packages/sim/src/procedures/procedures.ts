@@ -3,6 +3,7 @@
 import type { Random } from '../base/random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ProcedureName } from '../plan/procedure-knobs.ts';
+import { failLeaders } from './failed-leader.ts';
 import { leakNodes } from './leak.ts';
 import { editMembers, growOneVoter, reconfigure, replaceDisks } from './membership.ts';
 import { Operator } from './operator.ts';
@@ -24,6 +25,7 @@ const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> 
   loseEpochs,
   shareVolumes,
   leakNodes,
+  failLeaders,
 };
 
 export function runProcedure(name: ProcedureName, cluster: Cluster, random: Random): void {

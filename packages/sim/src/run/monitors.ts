@@ -1,13 +1,17 @@
-// Attaches the checkers of handovers, bounds and the history id to a random run. Scenarios omit them, because they may
-// replace all data, which would violate invariant 54 (one history id).
+// Attaches the checkers of handovers, bounds, sizes, onlyVoter and the history id to a random run. Scenarios omit them,
+// because they may replace all data, which would violate invariant 54 (one history id).
 
 import { HandoverChecker } from '../checkers/handover.ts';
 import { HistoryIdChecker } from '../checkers/history-id.ts';
+import { checkOnlyVoter } from '../checkers/only-voter.ts';
+import { checkTreeSize } from '../checkers/tree-size.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Bounds } from './bounds.ts';
 import { watchPromises } from './election-time.ts';
 
 const waitMsMax = 60_000;
+/** A drift lasts until the tree is loaded again, so a walk after every transaction would find little more. */
+const txnsPerWalk = 8;
 
 export class Monitors {
   readonly #cluster: Cluster;
@@ -24,11 +28,17 @@ export class Monitors {
     watchPromises(cluster);
     const bounds = new Bounds(cluster);
     const epochs: number[] = [];
+    const walkedAt = new Map<number, number>();
     auditor.afterStep = (sid, machine) => {
       const { clock, process } = cluster.node(sid);
       const now = clock.mono(queue.now);
       handover.stepped(sid, machine, now);
       bounds.stepped(process!, machine, now);
+      if (machine.isServing && process!.isDiskIdle) checkOnlyVoter(auditor.ghost, auditor.ghost.server(sid));
+      if (Math.abs(machine.applied - (walkedAt.get(sid) ?? 0)) >= txnsPerWalk) {
+        walkedAt.set(sid, machine.applied);
+        checkTreeSize(auditor.ghost, sid, machine);
+      }
       if (machine.epoch === epochs[sid]) return;
       epochs[sid] = machine.epoch;
       // Check the history id of a server that has entered an epoch. A LOOKING one has only loaded its epoch from disk.
