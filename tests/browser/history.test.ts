@@ -1,6 +1,7 @@
 // The History tab: who changed or deleted a node, and restoring it.
 
 import { createHash } from 'node:crypto';
+import { setTimeout } from 'node:timers/promises';
 import { connect } from '@corral/client';
 import { beforeAll, expect } from 'vitest';
 import { open, shared, test } from './fixtures.ts';
@@ -71,7 +72,7 @@ test.runIf(isFull)(
     await tab.screenshot('recovery');
     await tab.button('Include').click();
     await tab.sees('create: 63', 'dialog');
-    await tab.button('Leave out').first().click();
+    await tab.button('Leave out').last().click();
     await tab.sees('create: 3', 'dialog');
     await tab.accessible();
     await confirm(tab, 'Restore');
@@ -163,4 +164,47 @@ test.runIf(isFull)('a restore names the parents that have reused sequence number
   await tab.sees('issued sequence numbers twice', 'dialog');
   await confirm(tab, 'Close');
   expect(await zk.exists('/ids/config')).not.toBeNull();
+});
+
+test('one click selects all deletes since one, and consumed items need their own', async ({ server, zk }) => {
+  const tables = ['old', 'a', 'b', 'c'].map((name) => `/db/tables/${name}`);
+  for (const path of ['/db/jobs', ...tables.map((table) => `${table}/schema`)]) await zk.ensurePath(path);
+  await using worker = await connect(server.connectString, { name: 'worker' });
+  for (const table of tables) {
+    await using loop = await connect(server.connectString, { name: 'loop' });
+    await loop.multi().delete(`${table}/schema`).delete(table).commit();
+    await worker.delete((await zk.create('/db/jobs/j-', '', { mode: 'persistentSequential' })).path);
+  }
+  const tab = await open('tree?path=/db&view=history');
+  await tab.logIn('ada', 'secret');
+  await tab.sees(/jobs.*tables\/c.*tables\/b.*tables\/a.*tables\/old/, '.deletions');
+  await tab.screenshot('timeline');
+  await tab.page.getByRole('row', { name: '/db/tables/a' }).getByRole('button', { name: 'All since' }).click();
+  await tab.sees('/db/tables/b create: 2', 'dialog');
+  await tab.screenshot('timeline-plan');
+  await tab.accessible();
+  await confirm(tab, 'Restore');
+  await tab.sees('Restored /db. Nodes still missing: 6', '.banner');
+  expect((await zk.children('/db/tables')).children.toSorted()).toEqual(['a', 'b', 'c']);
+
+  await tab.page.getByRole('link', { name: 'History' }).click();
+  await tab.button('Restore /db/jobs').click();
+  await tab.sees('Choose the deletes to revert', 'dialog');
+  await tab.button('Include').click();
+  await confirm(tab, 'Restore');
+  expect((await zk.children('/db/jobs')).children).toHaveLength(4);
+});
+
+test.runIf(isFull)('one click includes all pieces of a slow delete', async ({ zk }) => {
+  const paths = ['/slow/a', '/slow/b', '/slow/c', '/slow'];
+  for (const path of paths) await zk.ensurePath(path);
+  for (const path of paths) await setTimeout(1200).then(() => zk.delete(path));
+  const tab = await open('tree?path=/slow&view=history', { prepare: (opened) => opened.expect(/status of 404/) });
+  await tab.logIn('ada', 'secret');
+  await tab.button('Restore /slow').click();
+  await tab.sees('In doubt', 'dialog');
+  await tab.screenshot('timeline-pieces');
+  await tab.button('Include all in doubt').click();
+  await confirm(tab, 'Restore');
+  expect((await zk.children('/slow')).children).toHaveLength(3);
 });

@@ -71,8 +71,11 @@ const ranges = z
   .string()
   .max(8192)
   .refine(
-    (text) => text.split(',').every((one) => /^(all|0x[0-9a-f]{1,16})(:0x[0-9a-f]{1,16}-0x[0-9a-f]{1,16})?$/.test(one)),
-    'expected SESSION, SESSION:FIRST-LAST or all, separated by commas',
+    (text) =>
+      text
+        .split(',')
+        .every((one) => /^(all|unconsumed|0x[0-9a-f]{1,16})(:0x[0-9a-f]{1,16}-0x[0-9a-f]{1,16})?$/.test(one)),
+    'expected SESSION, SESSION:FIRST-LAST, all or unconsumed, separated by commas',
   );
 const range = z.string().describe('SESSION:FIRST-LAST, the session and zxids of these deletes');
 
@@ -90,10 +93,14 @@ const restoreTarget = {
     .default(true)
     .describe('With `at`: false restores the node alone, and leaves its children as they are'),
   deletion: zxid.optional().describe('Without `at`: `zxid` of the deletion to revert. Default: that of `path`'),
+  noDefault: z
+    .boolean()
+    .optional()
+    .describe('Without `at`: reverts only `deletion` and `include`. Without these, the plan just lists `leftOut`'),
   since: moment.optional().describe('Without `at`: ignores the deletes up to this zxid, time or age'),
   include: ranges
     .optional()
-    .describe('Without `at`: deletes to revert too: session ids, `range`s or `all`, with commas'),
+    .describe('Without `at`: deletes to revert too: session ids, `range`s, `all` or `unconsumed`, with commas'),
   exclude: ranges.optional().describe('Without `at`: deletes that stay, in the same form'),
   prefer: z.enum(['older', 'newer']).optional().describe('Without `at`: the state to which `doubles` return'),
   keepRecreated: z.boolean().optional().describe('Without `at`: succeeds although the nodes in `kept` differ'),
@@ -101,8 +108,13 @@ const restoreTarget = {
   allowGaps: z.boolean().optional().describe('Restores what is known, although a gap may hide deletes or counters'),
 };
 
+const tops = z.array(z.string()).describe('Up to 10 of the topmost paths');
+const totals = z.object({ create: count, setData: count, setAcl: count, delete: count, advanceSequence: count });
+
 const recovery = z.object({
-  deleters: z.array(z.object({ ...author, range, nodes: count })).describe('The first 50 ranges that are reverted'),
+  deleters: z
+    .array(z.object({ ...author, range, nodes: count, tops }))
+    .describe('The first 50 ranges that are reverted'),
   leftOut: z
     .array(
       z.object({
@@ -115,9 +127,15 @@ const recovery = z.object({
           .describe('Why it may belong to the reverted delete. The restore needs it in `include` or `exclude`'),
         nodes: count,
         paths: z.array(z.string()).describe('The last 10'),
+        tops,
+        seemsConsumed: z.boolean(),
+        merged: z.boolean().describe('True if these are several deletes, which may be unrelated'),
+        onward: z.string().optional().describe('For `include`: all deletes from this one on that do not seem consumed'),
+        whole: z.object({ range, nodes: count }).optional().describe('The slow delete of which this may be a piece'),
+        rank: count.describe('A list with room for N entries shows those whose rank is below N'),
       }),
     )
-    .describe('The first 50 ranges that stay deleted, those in doubt first'),
+    .describe('Up to 50 ranges that stay deleted, newest first. Those in doubt are the last to be omitted'),
   leftOutTotal: count.describe('The number of nodes that stay deleted'),
   kept: z
     .array(z.string())
@@ -139,7 +157,14 @@ export const restorePlan = z
         }),
       )
       .describe('The first 200 steps'),
-    totals: z.object({ create: count, setData: count, setAcl: count, delete: count, advanceSequence: count }),
+    totals,
+    outline: z
+      .array(z.object({ path: z.string(), children: count, totals }))
+      .describe(
+        'The steps per child of their common ancestor, for the 200 largest. Many children whose names differ only ' +
+          'in digits share a row, with `*` in its path',
+      ),
+    outlineTotal: count,
     transactions: count.describe('The restore is atomic if this is 1'),
     operations: count.describe('The operations in these transactions. In an unchecked plan, as under an Apache leader'),
     trials: count.describe('The most operations that checks add to the log, now and when the plan is applied'),
@@ -261,6 +286,7 @@ export const pastRoutes = {
         .array(z.object({ path: z.string(), below: z.number() }))
         .describe('The first 200 recreated parents that may have issued numbers a second time'),
       changedMeanwhile: count.describe("The number of other clients' changes to the restored nodes"),
+      missing: count.optional().describe('Without `at`: the number of deleted nodes that are still missing'),
     }),
   },
 } as const satisfies RouteTable;

@@ -25,6 +25,8 @@ export interface Target {
   readonly serverSource?: string | undefined;
   /** True if --server was given, so that a suggested command must repeat it. */
   readonly isServerNamed?: boolean;
+  /** True if --auth was given, which a suggested command must not repeat. */
+  readonly isAuthNamed?: boolean;
 }
 
 interface TargetFlags {
@@ -60,6 +62,7 @@ export async function resolveTarget(flags: TargetFlags, context: Context, fallba
     tls: saved === undefined ? undefined : await savedTls(saved, context),
     context: saved?.name,
     isServerNamed: flags.server !== undefined,
+    isAuthNamed: flags.auth.length > 0,
     serverSource: flags.server === undefined ? serverSource(saved?.name, context) : undefined,
   };
 }

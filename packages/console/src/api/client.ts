@@ -122,5 +122,16 @@ export async function request(method: string, path: string, input: Input, signal
   if (response.ok) return JSON.parse(text);
   // The HTTP server sends 431 (headers too large) before the API runs, so the body is not a problem document.
   if (response.status === 431) throw new Error(t.tooLong);
-  throw new ApiError(JSON.parse(text) as Problem);
+  throw errorOf(response.status, text);
+}
+
+/** The admin port and proxies also send JSON errors that are no problem documents. */
+function errorOf(status: number, text: string): Error {
+  const other = new Error(`HTTP ${status}: ${text.slice(0, 200)}`);
+  try {
+    const body = JSON.parse(text) as Partial<Problem> | null;
+    return typeof body?.code === 'string' && typeof body.detail === 'string' ? new ApiError(body as Problem) : other;
+  } catch {
+    return other;
+  }
 }

@@ -1,7 +1,7 @@
 // Login and logout, and a periodic check of the server and the login that keeps `me` current.
 
 import type { Credentials, Me } from '@corral/api';
-import { effect, signal, untracked } from '@preact/signals';
+import { computed, effect, signal, untracked } from '@preact/signals';
 import { go, link } from '../router.ts';
 import { reloadAll } from '../ui/load.ts';
 import { api, isReachable, keepCsrfToken, me } from './client.ts';
@@ -11,12 +11,16 @@ const retryMs = 1000;
 /** Timeout of the periodic request that checks reachability and login state. */
 const timeoutMs = 30_000;
 
-/** The error from `GET /me` or from redeeming the URL's token, if any. */
-export const refusal = signal<unknown>(undefined);
+const checkError = signal<unknown>(undefined);
+const tokenError = signal<unknown>(undefined);
+
+/** The error from the last `GET /me` or from redeeming the URL's token, if any. */
+export const refusal = computed(() => checkError.value ?? tokenError.value);
 
 export const isLoginOpen = signal(false);
 
 function become(now: Me): void {
+  checkError.value = undefined;
   const before = me.peek();
   if (JSON.stringify(now) === JSON.stringify(before)) return;
   me.value = now;
@@ -28,7 +32,7 @@ export async function logIn(body: Credentials): Promise<void> {
   const now = await api('POST /login', { body });
   keepCsrfToken(now.csrfToken);
   become(now);
-  refusal.value = undefined;
+  tokenError.value = undefined;
 }
 
 /** Logs out and reloads the page, so that no privileged data stays in it. */
@@ -43,7 +47,7 @@ export async function checkServer(): Promise<void> {
   try {
     become(await api('GET /me', {}, AbortSignal.timeout(timeoutMs)));
   } catch (error) {
-    if (isReachable.peek()) refusal.value = error;
+    if (isReachable.peek()) checkError.value = error;
   }
 }
 
@@ -53,7 +57,7 @@ async function redeemToken(): Promise<void> {
   if (token === undefined) return;
   go(link(''), { replace: true });
   if (me.peek() === undefined) await checkServer();
-  await logIn({ scheme: 'token', token }).catch((error: unknown) => (refusal.value = error));
+  await logIn({ scheme: 'token', token }).catch((error: unknown) => (tokenError.value = error));
 }
 
 /** Polls the server for reachability and login state. Call it once, before the first render. */

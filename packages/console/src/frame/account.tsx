@@ -9,6 +9,7 @@ import { t } from '../strings/connection.ts';
 import { t as remoteText } from '../strings/remote.ts';
 import { FormDialog } from '../ui/dialog.tsx';
 import { Badge, Field, Notice, Page } from '../ui/layout.tsx';
+import { OutcomeNotice } from '../ui/outcome.tsx';
 import { useAction } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
 import { Loading, Problem } from '../ui/states.tsx';
@@ -92,6 +93,7 @@ export function Banner() {
         </Notice>
       )}
       <Problem error={refusal.value} />
+      <OutcomeNotice />
     </div>
   );
 }

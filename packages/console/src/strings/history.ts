@@ -53,7 +53,26 @@ export const t = strings({
     '感知到删除的客户端可能需要重启，corral restore --dry-run 会列出它们。',
   ],
   reverted: [(count: string) => `Deletes to revert: ${count}`, (count: string) => `要撤销的删除：${count}`],
-  leftOutTotal: [(count: string) => `Left out in all: ${count}`, (count: string) => `共略过：${count}`],
+  leftOutTotal: [
+    (count: string) => `Nodes still missing after this restore: ${count}`,
+    (count: string) => `本次恢复后仍缺失的节点：${count}`,
+  ],
+  restored: [
+    (path: string, count: string) => `Restored ${path}. Nodes still missing: ${count}`,
+    (path: string, count: string) => `已恢复 ${path}。仍缺失的节点：${count}`,
+  ],
+  choose: ['Choose the deletes to revert.', '请选择要撤销的删除。'],
+  since: ['All since', '此后全部'],
+  sinceHint: [
+    'Selects this delete and all later ones, except those that seem consumed',
+    '选择这次删除及其后的所有删除，疑似已消费的除外',
+  ],
+  whole: [(count: string) => `All pieces (${count})`, (count: string) => `所有片段（${count}）`],
+  wholeHint: ['This may be a piece of one slow delete', '这可能是一次缓慢删除的片段'],
+  merged: ['several deletes merged', '多次删除已合并'],
+  showMore: [(count: string) => `Show ${count} more`, (count: string) => `再显示 ${count} 项`],
+  includeAll: ['Include all in doubt', '恢复所有待确认项'],
+  perChild: ['Steps per child', '各子节点的步骤数'],
   decide: [
     'Other deletes may belong to this one. Include or leave out each that is in doubt.',
     '其他删除可能与这次删除有关。请对每个待确认项选择一并恢复或略过。',
@@ -107,8 +126,8 @@ export const deletionKinds = strings({
 });
 
 export const orders = strings({
-  size: ['largest first', '按大小'],
   newest: ['newest first', '按时间'],
+  size: ['largest first', '按大小'],
 });
 
 export const ages = strings({

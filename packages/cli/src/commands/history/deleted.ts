@@ -7,7 +7,7 @@ import type { Moment } from '@corral/server/moment';
 import { report } from '../../lib/output.ts';
 import { counted, line, lines } from '../../lib/verb.ts';
 import { failOnGaps } from './listing.ts';
-import { Chroot, suggested, withHistory } from './source.ts';
+import { Chroot, loginReminder, suggested, withHistory } from './source.ts';
 import type { Invocation, SourceFlags } from './source.ts';
 import { authorOf, authorText } from './values.ts';
 
@@ -70,7 +70,9 @@ export function listDeletions(invocation: Invocation<DeletedFlags>, path: string
     if (log.hasDropped) say('there are too many deletes to list the older ones; use a longer path or --since');
     if (first === undefined)
       say(log.missing.length > 0 ? 'no deletion matches these options' : `no deleted node at or below ${path}`);
-    else if (globals.output === 'text' && first.kind !== 'consumed')
+    else if (globals.output === 'text' && first.kind !== 'consumed') {
       say(`to bring back the first: ${suggested(invocation, 'restore', first.path, '--deletion', first.zxid)}`);
+      loginReminder(invocation).forEach(say);
+    }
   });
 }

@@ -7,7 +7,7 @@ import type { Moment } from '@corral/server/moment';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { colorsFor, counted, line, lines } from '../../lib/verb.ts';
-import { Chroot, suggested, withHistory } from './source.ts';
+import { Chroot, loginReminder, suggested, withHistory } from './source.ts';
 import type { History, Invocation, SourceFlags } from './source.ts';
 import { authorOf, authorText, changeJson, changeLines } from './values.ts';
 
@@ -101,7 +101,10 @@ export function listChanges(invocation: Invocation<HistoryFlags>, path: string):
     if (last === undefined) context.stderr.write(line(`no change of ${path} after ${after}`));
     else if (last.op === 'delete' && last.path === top && last.before?.kind !== 'ephemeral')
       context.stderr.write(
-        line(`${suggested(invocation, 'restore', path)} brings it back, with all that was deleted below it`),
+        lines([
+          `${suggested(invocation, 'restore', path)} brings it back, with all that was deleted below it`,
+          ...loginReminder(invocation),
+        ]),
       );
   });
 }

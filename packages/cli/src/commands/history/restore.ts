@@ -8,11 +8,11 @@ import { parseSession } from '../../lib/values.ts';
 import { examples } from '../../lib/verb.ts';
 import { addCounterOptions } from '../../transfer/counter-options.ts';
 import { addSourceOptions, momentOption } from './options.ts';
-import type { RestoreFlags } from './recovery-report.ts';
+import type { RestoreFlags } from './recovery/choices.ts';
 
 function parseRange(text: string): string {
   const [session, ...zxids] = /^(.+):(\w+)-(\w+)$/.exec(text)?.slice(1) ?? [text];
-  const id = session === 'all' ? session : parseSession(session);
+  const id = session === 'all' || session === 'unconsumed' ? session : parseSession(session);
   return zxids.length === 0 ? id : `${id}:${zxids.map((zxid) => formatZxid(parseZxid(zxid))).join('-')}`;
 }
 
@@ -42,7 +42,7 @@ export function registerRestore(program: Command, context: Context): void {
     momentOption('--since', 'ignore the deletes up to this moment'),
     new Option(
       '--include <session,...>',
-      'also revert these deletes: SESSION, SESSION:FIRST-LAST (zxids) or all',
+      'also revert these deletes: SESSION, SESSION:FIRST-LAST (zxids), all or unconsumed',
     ).argParser(addRanges),
     new Option('--exclude <session,...>', 'do not revert these deletes').argParser(addRanges),
     new Option('--prefer <state>', 'the state to which a path returns that was deleted twice').choices([

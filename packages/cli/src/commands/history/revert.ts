@@ -15,10 +15,11 @@ import { checkPlan, costText, showWarnings } from '../../transfer/check-plan.ts'
 import { liveTree } from '../../transfer/live-tree.ts';
 import { writePlan } from '../../transfer/write-plan.ts';
 import { affectedClients, affectedText } from './affected-clients.ts';
+import { shortList, stepLines, totalsText } from './plan-text.ts';
 import { checkSameEnsemble } from './same-ensemble.ts';
-import { Chroot, suggested, withHistory } from './source.ts';
+import { Chroot, loginReminder, suggested, withHistory } from './source.ts';
 import type { History, Invocation, SourceFlags } from './source.ts';
-import { changeJson, changeLines } from './values.ts';
+import { changeJson } from './values.ts';
 
 export interface RevertFlags extends SourceFlags, CounterOptions {
   readonly at?: Moment;
@@ -35,14 +36,16 @@ export interface Revert {
   readonly path: string;
   /** The lines before and after the steps of the plan, and the same as JSON fields. */
   readonly title: readonly string[];
-  readonly notes?: readonly string[];
+  readonly notes?: (isEmpty: boolean) => readonly string[];
   readonly json?: object;
+  /** The last line after a success. */
+  readonly result?: string;
   readonly isUndo?: boolean;
   readonly counters?: CounterSearch;
   /** Adapts the goal to the live tree. */
   readonly against?: (live: LiveNodes) => Goal;
   /** Runs once the plan is shown. Throws if the user must decide more. */
-  readonly settle?: () => Promise<void>;
+  readonly settle?: (() => Promise<void>) | undefined;
   /** Replaces the usual confirmation. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
   /** The command that continues after an interruption, if it differs from the given one. */
@@ -50,9 +53,6 @@ export interface Revert {
   /** Throws if the written result is incomplete in a way that only the history shows. Takes the zxid of the plan. */
   readonly verify?: (plannedAt: number) => Promise<void>;
 }
-
-/** Without --dry-run, a plan lists this many steps. */
-const listedMax = 50;
 
 const skipTexts: Readonly<Record<Skipped['reason'], string>> = {
   ephemeral: 'cannot come back: it is ephemeral, so only its client can create it',
@@ -100,6 +100,7 @@ async function planAndApply(invocation: Reverting, task: Task, found: Revert, hi
   } finally {
     if (clients !== undefined) context.stderr.write(affectedText(invocation, clients));
   }
+  if (flags.dryRun !== true && found.result !== undefined) context.stderr.write(line(found.result));
 }
 
 async function checkedPlan(invocation: Reverting, task: Task, found: Revert, history: History): Promise<Plan> {
@@ -122,6 +123,7 @@ async function checkedPlan(invocation: Reverting, task: Task, found: Revert, his
         formatZxid(goal.at),
       );
       error.message += `\nundo the later changes first, or return the whole subtree to its earlier state: ${command}`;
+      for (const reminder of loginReminder(invocation)) error.message += `\n${reminder}`;
     }
     throw error;
   });
@@ -145,8 +147,11 @@ async function apply(
   const seen =
     flags.unchangedSince ?? [...plan.live.values()].reduce((newest, { mzxid }) => Math.max(newest, mzxid), 0);
   const pinned = ` with --at ${formatZxid(found.goal.at)} --unchanged-since ${formatZxid(seen)}`;
+  const run = loginReminder({ globals }).length > 0 ? 'add your login and run' : 'run';
   const resume =
-    found.command === undefined ? `repeat the command${flags.at === undefined ? '' : pinned}` : `run ${found.command}`;
+    found.command === undefined
+      ? `repeat the command${flags.at === undefined ? '' : pinned}`
+      : `${run} ${found.command}`;
   if (plan.steps.length + plan.collisions.length > 0)
     await writePlan(task, checked, context, { resume, shown: (path) => chroot.shown(path) });
   await found.verify?.(plannedAt);
@@ -159,6 +164,7 @@ async function show({ flags, globals, context }: Reverting, found: Revert, check
   const [totals, { operations, transactions }] = [totalsOf(plan), checked.cost];
   const skipped = plan.skipped.map(({ path, reason }) => ({ path: chroot.shown(path), reason }));
   const collisions = plan.collisions.map((path) => chroot.shown(path));
+  const notes = found.notes?.(plan.steps.length === 0) ?? [];
   if (globals.output !== 'text') {
     const rows = plan.steps.map((step) => changeJson(step, chroot.shown(step.path)));
     const value = {
@@ -172,22 +178,18 @@ async function show({ flags, globals, context }: Reverting, found: Revert, check
       collisions,
       ...found.json,
     };
-    if (globals.output === 'ndjson') context.stderr.write(lines(found.notes ?? []));
+    if (globals.output === 'ndjson') context.stderr.write(lines(notes));
     return report(context, globals.output, { value, rows, text: () => '' });
   }
   const colors = colorsFor(context.stdout, context, globals.color);
-  const list = <T>(items: readonly T[], linesOf: (item: T) => string[]): void => {
-    const count = flags.dryRun === true ? items.length : listedMax;
-    for (const item of items.slice(0, count)) context.stdout.write(lines(linesOf(item)));
-    if (items.length > count) context.stdout.write(line(`  ... ${items.length - count} more; --dry-run lists all`));
-  };
+  const listsAll = flags.dryRun === true;
+  const list = (rows: readonly string[]): void => void context.stdout.write(lines(shortList(rows, listsAll)));
   context.stdout.write(lines(found.title));
-  list(plan.steps, (step) => changeLines(step, chroot.shown(step.path), colors));
-  list(skipped, ({ path, reason }) => [colors.yellow(`  ${path} ${skipTexts[reason]}`)]);
-  list(collisions, (path) => [colors.red(`  ${path} cannot come back: a newer node has its sequence number`)]);
-  context.stdout.write(lines((found.notes ?? []).map((note) => colors.yellow(note))));
-  const counts = Object.entries(totals).flatMap(([op, count]) => (count > 0 ? [`${count} ${op}`] : []));
-  const summary = `${counts.join(', ')}, in ${costText(checked)}.`;
+  for (const row of stepLines(plan, chroot, colors, listsAll)) context.stdout.write(line(row));
+  list(skipped.map(({ path, reason }) => colors.yellow(`  ${path} ${skipTexts[reason]}`)));
+  list(collisions.map((path) => colors.red(`  ${path} cannot come back: a newer node has its sequence number`)));
+  context.stdout.write(lines(notes.map((note) => colors.yellow(note))));
+  const summary = `${totalsText(totals)}, in ${costText(checked)}.`;
   context.stdout.write(
     line(transactions === 0 ? 'Nothing to change.' : `${summary} Zxids, timestamps and versions do not come back.`),
   );

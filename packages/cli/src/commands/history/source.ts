@@ -95,11 +95,20 @@ export class Chroot {
   }
 }
 
+const urlLogin = /(?<=:\/\/)[^/]*@/;
+
+/** A line to print after suggested commands, if they lack a login that this command line has. */
+export function loginReminder({ globals: { target } }: Pick<Invocation, 'globals'>): string[] {
+  if (target.isAuthNamed === true) return ['Printed commands omit --auth: add yours.'];
+  const hasLogin = target.isServerNamed === true && urlLogin.test(target.server);
+  return hasLogin ? ['Printed commands omit the login in --server: add yours.'] : [];
+}
+
 /** A command to suggest, for the same servers and the same history. It contains no password. */
 export function suggested({ flags, globals: { target } }: Invocation, ...words: readonly string[]): string {
   const options = Object.entries({
     '--context': target.context,
-    '-s': target.isServerNamed === true ? target.server.replace(/(?<=:\/\/)[^/]*@/, '') : undefined,
+    '-s': target.isServerNamed === true ? target.server.replace(urlLogin, '') : undefined,
     '--admin': flags.admin,
     '--data-dir': flags.dataDir,
     '--data-log-dir': flags.dataLogDir,

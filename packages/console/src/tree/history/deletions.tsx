@@ -1,6 +1,7 @@
-// Lists the missing subtrees at or below a node, largest first.
+// Lists the missing subtrees at or below a node, newest first.
 
 import type { Deletion, RouteOutput } from '@corral/api';
+import { formatZxid } from '@corral/protocol';
 import { useState } from 'preact/hooks';
 import { api, can } from '../../api/client.ts';
 import { SessionLink } from '../../clients/link.tsx';
@@ -21,7 +22,9 @@ import type { Target } from './restore.tsx';
 type Page = RouteOutput<'GET /history/deleted'>;
 type Params = Readonly<Record<string, string | undefined>>;
 
-const shownFirst = 5;
+const shownFirst = 8;
+/** Ordinary traffic is always the newest, and must leave room for other deletes. */
+const consumedFirst = 3;
 
 export const HistoryLink = ({ path }: { readonly path: string }) => (
   <a class="mono wraps" href={linkWith({ path })}>
@@ -43,7 +46,7 @@ export async function searchOn<P extends { readonly next: string | null }>(
 export function useDeletions(path: string): Paged<Page> {
   const { client, minNodes, since, order }: Params = route.value.params;
   const filter = { client, since, minNodes: Number(minNodes) || undefined };
-  const query = { path, ...filter, grouped: true, order: order === 'newest' ? order : 'size' } as const;
+  const query = { path, ...filter, grouped: true, order: order === 'size' ? order : 'newest' } as const;
   return usePaged(
     (first, signal) =>
       searchOn(
@@ -78,27 +81,39 @@ function Filters() {
       <select value={params.since ?? ''} {...field('since', common.time)}>
         {options({ '': t.anyTime, ...ages })}
       </select>
-      <select value={params.order ?? 'size'} {...field('order', t.order)}>
+      <select value={params.order ?? 'newest'} {...field('order', t.order)}>
         {options(orders)}
       </select>
     </div>
   );
 }
 
-function columnsOf(onRestore: (target: Target) => void): Column<Deletion>[] {
+function columnsOf(top: string, rows: readonly Deletion[], onRestore: (target: Target) => void): Column<Deletion>[] {
+  const newest = Math.max(...rows.filter(({ kind }) => kind !== 'consumed').map(({ zxid }) => Number(zxid)));
+  const onwardOf = (previous: string): string => `unconsumed:${formatZxid(Number(previous) + 1)}-${formatZxid(newest)}`;
   const restore: Column<Deletion> = {
     title: t.restore,
     numeric: true,
-    cell: ({ path, zxid, kind }) =>
-      kind !== 'consumed' && (
+    cell: ({ path, zxid, previous, kind }) => (
+      <>
+        {kind !== 'consumed' && Number(zxid) < newest && (
+          <button
+            class="small"
+            title={t.sinceHint}
+            onClick={() => onRestore({ path: top, deletion: zxid, include: onwardOf(previous) })}
+          >
+            {t.since}
+          </button>
+        )}{' '}
         <button
-          class="small primary"
+          class={kind === 'consumed' ? 'small' : 'small primary'}
           aria-label={t.restorePath(visible(path))}
-          onClick={() => onRestore({ path, deletion: zxid })}
+          onClick={() => onRestore(kind === 'consumed' ? { path, noDefault: true } : { path, deletion: zxid })}
         >
           {t.restore}
         </button>
-      ),
+      </>
+    ),
   };
   const pathCell = ({ path, kind }: Deletion) => (
     <>
@@ -121,22 +136,26 @@ function columnsOf(onRestore: (target: Target) => void): Column<Deletion>[] {
 }
 
 export function Deletions({
+  path,
   of,
   onRestore,
 }: {
+  readonly path: string;
   readonly of: Paged<Page>;
   readonly onRestore: (target: Target) => void;
 }) {
-  const [count, setCount] = useState(shownFirst);
+  const [showsAll, setShowsAll] = useState(false);
   const { client, minNodes, since, order }: Params = route.value.params;
   const rows = of.value?.items.flatMap(({ deletions }) => deletions) ?? [];
   if (of.value !== undefined && rows.length === 0 && (client ?? minNodes ?? since) === undefined) return null;
   // The server ranks each searched range by itself.
-  if (order !== 'newest')
+  if (order === 'size')
     rows.sort((a, b) => Number(a.kind === 'consumed') - Number(b.kind === 'consumed') || b.nodes - a.nodes);
+  const surplus = new Set(rows.filter(({ kind }) => kind === 'consumed').slice(consumedFirst));
+  const shown = showsAll ? rows : rows.filter((row) => !surplus.has(row)).slice(0, shownFirst);
   const more = () => {
-    if (rows.length <= count) of.more?.();
-    setCount(Infinity);
+    if (rows.length === shown.length) of.more?.();
+    setShowsAll(true);
   };
   return (
     <section class="deletions">
@@ -147,9 +166,9 @@ export function Deletions({
           <>
             <Table
               label={t.deleted}
-              rows={rows.slice(0, count)}
-              more={rows.length > count || of.more ? more : undefined}
-              columns={columnsOf(onRestore)}
+              rows={shown}
+              more={rows.length > shown.length || of.more ? more : undefined}
+              columns={columnsOf(path, rows, onRestore)}
             />
             {!of.more && items.at(-1)!.truncated && <p class="extent">{t.olderDeletions}</p>}
           </>

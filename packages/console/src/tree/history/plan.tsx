@@ -12,20 +12,27 @@ import { ChangeDiff, Operation } from './change.tsx';
 /** Paths are not decoded here, because /a%2Fb would read as /a/b. */
 const pathLengthMax = 2000;
 
-/** `isBrief` omits the data of deleted nodes. */
-export function Steps({
-  steps,
-  totals,
-  transactions,
-  operations: count,
-  trials,
-  isBrief,
-}: Pick<RestorePlan, 'steps' | 'totals' | 'transactions' | 'operations' | 'trials'> & { readonly isBrief?: boolean }) {
-  const used = (Object.keys(totals) as (keyof typeof totals)[]).filter((op) => totals[op] > 0);
-  const total = used.reduce((sum, op) => sum + totals[op], 0);
+/** A longer plan of a restore is counted per child. */
+const shortPlanMax = 5;
+
+type Totals = RestorePlan['totals'];
+type StepsProps = Pick<RestorePlan, 'steps' | 'totals' | 'transactions' | 'operations' | 'trials'> & {
+  /** Omits the data of deleted nodes. */
+  readonly isBrief?: boolean;
+};
+
+const sumOf = (totals: Totals): number => Object.values(totals).reduce((sum, count) => sum + count);
+
+const totalsText = (totals: Totals): string =>
+  (Object.keys(totals) as (keyof Totals)[])
+    .filter((op) => totals[op] > 0)
+    .map((op) => `${operations[op]}: ${formatCount(totals[op])}`)
+    .join(' · ');
+
+function StepList({ steps, totals, isBrief }: StepsProps) {
+  const total = sumOf(totals);
   return (
     <>
-      {total > 1 && <strong>{used.map((op) => `${operations[op]}: ${formatCount(totals[op])}`).join(' · ')}</strong>}
       <ol class="revisions plan scroll" aria-label={t.steps} tabIndex={0}>
         {steps.map((step) => (
           <li>
@@ -42,10 +49,48 @@ export function Steps({
         ))}
       </ol>
       {total > steps.length && <Extent count={steps.length} total={total} />}
-      <p class="muted">
-        {transactions > 1 ? t.notAtomic(formatCount(transactions)) : t.atomic}{' '}
-        {transfer.operations(formatCount(count), formatCount(trials))}
-      </p>
+    </>
+  );
+}
+
+const Cost = ({ transactions, operations: count, trials }: StepsProps) => (
+  <p class="muted">
+    {transactions > 1 ? t.notAtomic(formatCount(transactions)) : t.atomic}{' '}
+    {transfer.operations(formatCount(count), formatCount(trials))}
+  </p>
+);
+
+export const Steps = (plan: StepsProps) => (
+  <>
+    {sumOf(plan.totals) > 1 && <strong>{totalsText(plan.totals)}</strong>}
+    <StepList {...plan} />
+    <Cost {...plan} />
+  </>
+);
+
+export function RestoreSteps(plan: RestorePlan) {
+  const { steps, totals, outline, outlineTotal } = plan;
+  if (steps.length <= shortPlanMax) return <Steps {...plan} />;
+  return (
+    <>
+      <strong>{totalsText(totals)}</strong>
+      <ul class="outline-steps scroll" aria-label={t.perChild} tabIndex={0}>
+        {outline.map((branch) => (
+          <li>
+            <code class="wraps">
+              <Safe text={branch.path} max={pathLengthMax} />
+            </code>
+            {branch.children > 1 && ` × ${formatCount(branch.children)}`}{' '}
+            <small class="muted">{totalsText(branch.totals)}</small>
+          </li>
+        ))}
+      </ul>
+      {outlineTotal > outline.length && <Extent count={outline.length} total={outlineTotal} />}
+      <details open={totals.setData + totals.setAcl + totals.delete > 0}>
+        <summary>{t.steps}</summary>
+        <StepList {...plan} />
+      </details>
+      <Cost {...plan} />
     </>
   );
 }

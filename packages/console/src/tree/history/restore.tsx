@@ -1,5 +1,6 @@
 // The dialog that shows the plan of a restore, and applies exactly that plan.
 
+import type { RestorePlan } from '@corral/api';
 import { useState } from 'preact/hooks';
 import { api } from '../../api/client.ts';
 import { formatCount } from '../../format.ts';
@@ -9,17 +10,19 @@ import { t } from '../../strings/history.ts';
 import { Dialog, FormDialog } from '../../ui/dialog.tsx';
 import { Notice } from '../../ui/layout.tsx';
 import { reloadAll, useLoad } from '../../ui/load.ts';
+import { outcome } from '../../ui/outcome.tsx';
 import { visible } from '../../ui/safe.tsx';
 import { Loaded } from '../../ui/states.tsx';
-import { PlanCheck, Skipped, Steps } from './plan.tsx';
+import { PlanCheck, RestoreSteps, Skipped } from './plan.tsx';
 import type { LargeCounters } from './plan.tsx';
 import { Paths, RecoveryNotes, choicesQuery, isInDoubt } from './recovery.tsx';
 import type { Choices } from './recovery.tsx';
 
-/** A node or subtree, with the zxid to which it shall return, or with the zxid of a delete to revert. */
+/** A node or subtree, with the zxid to which it shall return, the deletes to revert, or no choice yet. */
 export type Target =
   | { readonly path: string; readonly at: string; readonly recursive: boolean }
-  | { readonly path: string; readonly deletion: string };
+  | { readonly path: string; readonly deletion: string; readonly include?: string }
+  | { readonly path: string; readonly noDefault: true };
 
 type Reuse = Readonly<{ paths: string[]; close: () => void }>;
 
@@ -32,8 +35,15 @@ const ReuseDialog = ({ top, paths, close }: Reuse & { readonly top: string }) =>
   </Dialog>
 );
 
+function hintOf({ steps, recovery, at }: RestorePlan): string {
+  if (recovery?.deleters.length === 0) return t.choose;
+  if (steps.length === 0) return t.nothingToDo;
+  return recovery ? t.recoveryHint : t.planHint(at);
+}
+
 export function RestoreDialog({ target, onClose }: { readonly target: Target; readonly onClose: () => void }) {
-  const [choices, setChoices] = useState<Choices>({ ranges: {}, overwrite: false });
+  const ranges = 'include' in target ? { [target.include]: true } : {};
+  const [choices, setChoices] = useState<Choices>({ ranges, overwrite: false });
   const [largeCounters, setLargeCounters] = useState<LargeCounters>(undefined);
   const query = { ...target, largeCounters, ...choicesQuery(choices) };
   const plan = useLoad((signal) => api('GET /history/restore', { query }, signal), [target, choices, largeCounters]);
@@ -43,11 +53,12 @@ export function RestoreDialog({ target, onClose }: { readonly target: Target; re
   const keepRecreated = recovery && recovery.keptTotal > 0;
   const restore = async () => {
     try {
-      const { reused } = await api('POST /history/restore', {
+      const { reused, missing } = await api('POST /history/restore', {
         body: { ...query, keepRecreated, plan: plan.value!.id },
       });
       if (reused.length > 0)
         await new Promise<void>((close) => setReuse({ paths: reused.map(({ path }) => path), close }));
+      outcome.value = missing === undefined ? undefined : t.restored(visible(target.path), formatCount(missing));
     } catch (error) {
       // The restore failed: reload its plan, to show the conflicting change or the steps that remain.
       plan.reload();
@@ -72,8 +83,8 @@ export function RestoreDialog({ target, onClose }: { readonly target: Target; re
       <Loaded of={plan}>
         {(value) => (
           <>
-            <p>{value.steps.length === 0 ? t.nothingToDo : value.recovery ? t.recoveryHint : t.planHint(value.at)}</p>
-            {value.steps.length > 0 && <Steps {...value} />}
+            <p>{hintOf(value)}</p>
+            {value.steps.length > 0 && <RestoreSteps {...value} />}
             {value.skippedTotal > 0 && <Skipped {...value} summary={t.skipped} />}
             {value.collisionsTotal > 0 && (
               <Notice tone="warn">

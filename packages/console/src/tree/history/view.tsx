@@ -49,7 +49,7 @@ function History({ path }: { readonly path: string }) {
     <>
       <GapNotices gaps={[...(deleted.value?.items ?? []), ...(pages.value?.items ?? [])].flatMap(({ gaps }) => gaps)} />
       {!can('write') && <p class="muted">{remote() ? remoteText.readOnly : t.readOnly}</p>}
-      <Deletions of={deleted} onRestore={setTarget} />
+      <Deletions path={path} of={deleted} onRestore={setTarget} />
       <div class="row">
         <h2 class="grow">{t.changes}</h2>
         <label>

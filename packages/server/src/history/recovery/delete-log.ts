@@ -103,6 +103,7 @@ export class DeleteLog {
       earlier.series.missing--;
       run.missing--;
       run.wasRestored ||= txn.cause === 'restore';
+      run.wasRecreated ||= txn.cause !== 'restore';
     }
     if (op !== 'delete') return after!.kind === 'ephemeral' ? undefined : this.#tracker.wrote(revision);
     this.#deletedAt = txn.time;

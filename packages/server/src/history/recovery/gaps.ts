@@ -9,7 +9,7 @@ import type { TxnInfo } from '../nodes.ts';
 import { treeAt } from '../replay.ts';
 import type { Gap } from '../replay.ts';
 import { ancestorsOf, subtreeScope } from '../scope.ts';
-import { nearMs } from './choice.ts';
+import { nearMs } from './doubts.ts';
 
 /** A delete that is first seen this soon after the start of the history may have begun before it. */
 const startMs = 60_000;

@@ -4,8 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parentPath } from '@corral/protocol';
 import type { NodeState, Revision, TxnInfo } from '../nodes.ts';
 import { ancestorsOf, isWithin } from '../scope.ts';
-import { overlaps } from './ranges.ts';
-import type { Deletes, Range } from './ranges.ts';
+import type { Deletes, Ranges } from './ranges.ts';
 import { isNumbered } from './runs.ts';
 
 interface Lost {
@@ -29,7 +28,7 @@ const isUntouched = ({ version, aversion }: NodeState): boolean => version + ave
 
 export class LostNodes {
   readonly #top: string;
-  readonly #ranges: readonly Range[];
+  readonly #ranges: Ranges;
   readonly #prefer: 'older' | 'newer';
   readonly #ancestors = new Set<string>();
   readonly lost = new Map<string, Lost>();
@@ -43,10 +42,10 @@ export class LostNodes {
   /** Lost sequential nodes whose number a recreated parent has issued again. */
   readonly reissued = new Set<string>();
   /** The reverted deletes of each range and session. */
-  readonly deleters = new Map<string, Deletes & { readonly nodes: number }>();
+  readonly deleters = new Map<string, Deletes & { readonly nodes: number; readonly paths: Set<string> }>();
   bytes = 0;
 
-  constructor(top: string, ranges: readonly Range[], prefer: 'older' | 'newer' = 'older') {
+  constructor(top: string, ranges: Ranges, prefer: 'older' | 'newer' = 'older') {
     this.#top = top;
     this.#ranges = ranges;
     this.#prefer = prefer;
@@ -67,7 +66,7 @@ export class LostNodes {
     }
     if (op !== 'delete') return;
     const deleted: Lost = { node: before!, txn, isReadable, successor: 'nobody' };
-    const isChosen = isWithin(path, this.#top) && this.#countIfChosen(txn);
+    const isChosen = isWithin(path, this.#top) && this.#countIfChosen(txn, path);
     if (
       (earlier || isChosen || this.#ancestors.has(path)) &&
       before!.sequence >>> 0 > (this.counters.get(path) ?? 0) >>> 0
@@ -105,12 +104,12 @@ export class LostNodes {
     return this.#prefer === 'older';
   }
 
-  #countIfChosen(txn: TxnInfo): boolean {
-    const range = this.#ranges.find((one) => overlaps(one, { first: txn, last: txn }));
+  #countIfChosen(txn: TxnInfo, path: string): boolean {
+    const range = this.#ranges.of({ first: txn, last: txn }).at(0);
     if (range?.isReverted !== true) return false;
     const key = `${range.text} ${txn.session}`;
-    const { first = txn, nodes = 0 } = this.deleters.get(key) ?? {};
-    this.deleters.set(key, { first, last: txn, nodes: nodes + 1 });
+    const { first = txn, nodes = 0, paths = new Set<string>() } = this.deleters.get(key) ?? {};
+    this.deleters.set(key, { first, last: txn, nodes: nodes + 1, paths: paths.add(path) });
     return true;
   }
 

@@ -14,19 +14,18 @@ import { ancestorsOf, isWithin, subtreeScope } from '../scope.ts';
 import { inTurns, listText } from '../writer/goal.ts';
 import type { Goal, Target } from '../writer/goal.ts';
 import type { LiveNodes } from '../writer/live-tree.ts';
-import { choose, leftOutOf } from './choice.ts';
-import type { LeftOut, Overrides } from './choice.ts';
+import { choose } from './choice.ts';
+import type { Overrides } from './choice.ts';
 import { DeleteLog } from './delete-log.ts';
 import { gapAtStart, hidingGaps } from './gaps.ts';
 import { LostNodes, isAlike } from './lost-nodes.ts';
-import { overlaps } from './ranges.ts';
 import type { Deletes } from './ranges.ts';
 import { isNumbered } from './runs.ts';
+import { timelineOf, topsOf } from './timeline.ts';
+import type { LeftOut } from './timeline.ts';
 
 export interface RecoveryRequest extends Overrides {
   readonly path: string;
-  /** Ignores the deletes up to this zxid. */
-  readonly since?: number | undefined;
   /** Also returns the nodes that clients have recreated to their old data and ACL. */
   readonly overwrite?: boolean | undefined;
   /** The state to which each of `doubles` returns. */
@@ -40,10 +39,16 @@ export interface Recovery extends Goal {
   /** The `deletion` that names the same delete in a later request. */
   readonly deletion: number | undefined;
   /** The deletes that are reverted. If there are none, `leftOut` has the candidates. */
-  readonly deleters: readonly (Deletes & { readonly nodes: number })[];
+  readonly deleters: readonly (Deletes & { readonly nodes: number; readonly tops: readonly string[] })[];
+  /** Why the rules took no delete. */
+  readonly unclear: string | undefined;
+  /** Without `deleters`: false if there seems to be nothing to restore but consumed nodes. */
+  readonly needsChoice: boolean;
   /** True if the delete removed `top` itself, and so has ended. */
   readonly reachedTop: boolean;
   readonly leftOut: readonly LeftOut[];
+  /** The number of nodes in `leftOut`. */
+  readonly missing: number;
   /** Nodes that a client has recreated with other data or another ACL, and that stay so. */
   readonly kept: readonly string[];
   /** Paths that were deleted twice. Nothing may be written without `prefer`. */
@@ -63,13 +68,19 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   refuseSystemPath(top);
   const log = new DeleteLog(top, seesName, deletion);
   const gaps = await log.read(archive, since);
-  const choice = choose(log.runs, request);
-  const runs = log.runs.filter((run) => choice.ranges.some((range) => range.isReverted && overlaps(range, run)));
+  const pathExists = log.tombstones.get(top)?.isMissing !== true;
+  const choice = choose({ runs: log.runs, pathExists, now: Math.max(archive.lastTime, Date.now()) }, request);
+  const runs = log.runs.filter((run) => choice.ranges.of(run).some(({ isReverted }) => isReverted));
   const start = runs.reduce((zxid, { first }) => Math.min(zxid, first.previous), archive.lastZxid);
   const nodes = new LostNodes(top, choice.ranges, request.prefer);
   const tree = runs.length === 0 ? undefined : await follow(archive, request, start, nodes);
   const { targets, existing, kept, isReadable } = await targetsOf(nodes, tree, request);
-  const deleters = [...nodes.deleters.values()];
+  const returns = (path: string): boolean => targets.has(path);
+  const deleters = [...nodes.deleters.values()].map((one) => ({
+    ...one,
+    tops: topsOf([...one.paths].filter(returns)),
+  }));
+  const leftOut = timelineOf(log, choice, returns);
   const first = deleters.at(0)?.first;
   const goal = { at: first?.previous ?? start, top, targets };
   const deletedAncestors = ancestorsOf(top).filter((path) => nodes.parents.has(path));
@@ -83,7 +94,10 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
     deletion: deletion ?? choice.main?.last.zxid,
     deleters,
     reachedTop,
-    leftOut: leftOutOf(log, choice, (path) => targets.has(path)),
+    unclear: choice.rule?.asks,
+    needsChoice: choice.withheld !== undefined || leftOut.some(({ reason }) => reason === 'separate'),
+    leftOut,
+    missing: leftOut.reduce((sum, entry) => sum + entry.nodes, 0),
     kept,
     doubles: [...nodes.doubles],
     gaps: await hidingGaps(archive, top, [...(await gapAtStart(archive, log.beginsAfter, first)), ...gaps], first),
@@ -93,12 +107,7 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
       if (newer.lastZxid <= archive.lastZxid) return kept;
       nodes.reissued.clear();
       const now = await follow(newer, request, archive.lastZxid, nodes, (revision) => checkEnded(revision, deleting));
-      const taken = [...nodes.reissued].filter((path) => targets.has(path));
-      if (taken.length > 0)
-        throw new HistoryError(
-          'conflict',
-          `these deleted nodes did not come back, because another node has their name: ${listText(taken)}`,
-        );
+      checkNotTaken([...nodes.reissued].filter(returns));
       // A client may have recreated a node between the plan and the write.
       const { kept: differing } = await targetsOf(nodes, now ?? tree, { path: top });
       const known = new Set(kept);
@@ -199,6 +208,14 @@ function withoutConsumed(goal: Goal & { top: string }, existing: Set<string>, li
     else parents.add(parentPath(path));
   }
   return { ...goal, targets };
+}
+
+function checkNotTaken(taken: readonly string[]): void {
+  if (taken.length === 0) return;
+  throw new HistoryError(
+    'conflict',
+    `these deleted nodes did not come back, because another node has their name: ${listText(taken)}`,
+  );
 }
 
 function checkEnded({ txn, op, before }: Revision, deleting: ReadonlySet<bigint>): void {

@@ -18,11 +18,20 @@ const [runBytes, siblingsBytes] = [700, 200];
 export const isNumbered = (path: string): boolean => /\d{10}$/.test(path);
 const topLevelOf = (path: string): string => path.split('/', 2)[1];
 
+/** Consecutive runs that may be the pieces of one recursive delete. Only the user joins them. */
+interface Stretch {
+  readonly first: TxnInfo;
+  last: TxnInfo;
+  nodes: number;
+}
+
 /** Deletes of one session that can be one recursive delete: it did not pause, write, or list a parent again. */
 export class Run {
   readonly deleter: Deleter;
   readonly first: TxnInfo;
   last: TxnInfo;
+  /** That of its last delete. */
+  stretch: Stretch;
   nodes = 0;
   missing = 0;
   /** The time by which its next delete must follow. */
@@ -37,13 +46,15 @@ export class Run {
   hasFailed = false;
   endsInWrite = false;
   wasRestored = false;
+  wasRecreated = false;
   /** The user has named it. */
   isPinned = false;
   /** The run that counts its nodes since a merge, which may be itself. */
   mergedInto: Run | undefined;
 
-  constructor(deleter: Deleter, txn: TxnInfo) {
+  constructor(deleter: Deleter, txn: TxnInfo, stretch: Stretch = { first: txn, last: txn, nodes: 0 }) {
     this.deleter = deleter;
+    this.stretch = stretch;
     this.first = this.last = txn;
     this.deadline = txn.time + slackMs.first;
   }
@@ -58,9 +69,10 @@ export class Run {
 
   absorb(later: Run): void {
     for (const count of ['nodes', 'missing', 'namedRoots'] as const) this[count] += later[count];
-    for (const flag of ['hasSubtree', 'hasFailed', 'wasRestored'] as const) this[flag] ||= later[flag];
+    for (const flag of ['hasSubtree', 'hasFailed', 'wasRestored', 'wasRecreated'] as const) this[flag] ||= later[flag];
     if (this.deleter.blocked === later) this.deleter.blocked = this;
     this.last = later.last;
+    this.stretch = later.stretch;
     this.mergedInto = later.mergedInto = this;
   }
 }
@@ -137,8 +149,12 @@ export class RunTracker {
     run.deleter.blocked = run;
   }
 
-  /** Adds a delete that belongs to the range of its run, but is not counted. */
-  extend(txn: TxnInfo, startsRun = false): Run {
+  /**
+   * Adds a delete that belongs to the range of its run, but is not counted.
+   * @param listedAt the zxid at which the session listed the parent, if it must have listed it again since
+   */
+  extend(txn: TxnInfo, listedAt = 0): Run {
+    const startsRun = listedAt > 0;
     const deleter = this.#deleterOf(txn.session);
     const { runs } = deleter;
     let run = runs.at(-1);
@@ -146,7 +162,11 @@ export class RunTracker {
     const time = txn.session === 0n ? Infinity : txn.time;
     if (run && time - run.last.time > pauseMs.entry) deleter.series.clear();
     if (!run || (run.last.zxid < txn.zxid && (time > run.deadline || run.endsInWrite || startsRun))) {
-      runs.push((run = new Run(deleter, txn)));
+      // A listing from before the stretch belongs to an earlier delete of the session.
+      const continues =
+        run && time - run.last.time <= pauseMs.run && !run.endsInWrite && listedAt < run.stretch.first.zxid;
+      run = new Run(deleter, txn, continues ? run?.stretch : undefined);
+      runs.push(run);
       this.runs.add(run);
       if (runs.length > runsMax) {
         const at = runs.findIndex((one, index) => !one.isPinned && !runs[index + 1].isPinned);
@@ -154,7 +174,7 @@ export class RunTracker {
         this.runs.delete(runs.splice(at + 1, 1)[0]);
       } else this.bytes += runBytes;
     }
-    run.last = txn;
+    run.last = run.stretch.last = txn;
     run.deadline = Math.min(run.deadline + slackMs.perDelete, txn.time + pauseMs.run);
     run.isPinned ||= txn.zxid === this.#pinned;
     return run;
@@ -169,7 +189,7 @@ export class RunTracker {
     const isNew = before!.czxid > (siblings?.listedAt ?? Infinity);
     // A recursive delete lists a parent again only after it has failed.
     const hasListedAgain = isNew && deleter.blocked === undefined;
-    const run = this.extend(txn, hasListedAgain);
+    const run = this.extend(txn, hasListedAgain ? siblings!.listedAt : 0);
     deleter.hasListedAgain ||= hasListedAgain;
     deleter.newerBalance += before!.czxid > deleter.runs[0].first.zxid ? 1 : -1;
     const series = deleter.series.get(topLevelOf(path)) ?? { previous: txn.previous, missing: 0 };
@@ -180,6 +200,7 @@ export class RunTracker {
     const [{ previous }, nodes] = [ofSeries(children), ofSeries(children).nodes + 1];
     const [{ roots, namedRoots, lastPath }, named] = [ofRun(siblings), Number(!isNumbered(path))];
     run.nodes++;
+    run.stretch.nodes++;
     run.roots += 1 - ofRun(children).roots;
     run.namedRoots += named - ofRun(children).namedRoots;
     // A priority queue is in the order of names, and other queues in that of numbers.

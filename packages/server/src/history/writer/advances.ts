@@ -133,7 +133,8 @@ export class Advances {
       return void this.#notes[code === 'TooLarge' ? 'counterLarge' : 'counterRefused'].push(path);
     const offer =
       '--large-counters skip omits such counters and --no-counters all, so used numbers may be issued again';
-    throw this.#to.tree.error(code, 'multi', path, `the sequence counter cannot be raised: ${why}; ${offer}`);
+    const login = code === 'NoAuth' ? 'log in with an identity that may (--auth); otherwise ' : '';
+    throw this.#to.tree.error(code, 'multi', path, `the sequence counter cannot be raised: ${why}; ${login}${offer}`);
   }
 
   /** Why the server would refuse an advance. */

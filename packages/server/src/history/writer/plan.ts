@@ -199,7 +199,7 @@ export async function planOf(wanted: Goal, live: LiveNodes, unchangedSince = Inf
   return { id: hash.digest('hex').slice(0, 32), goal, live, steps, skipped, collisions, counters };
 }
 
-export function totalsOf({ steps }: Plan): Record<Step['op'], number> {
+export function totalsOf({ steps }: Pick<Plan, 'steps'>): Record<Step['op'], number> {
   const totals = { create: 0, setData: 0, setAcl: 0, delete: 0, advanceSequence: 0 };
   for (const { op } of steps) totals[op]++;
   return totals;

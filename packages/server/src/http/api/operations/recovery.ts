@@ -18,13 +18,14 @@ export async function recoveryFor(
   query: RouteRequest<'GET /history/restore'>['query'],
   call: TreeCall,
 ): Promise<Recovery> {
-  const { path, deletion, overwrite, prefer } = query;
+  const { path, deletion, overwrite, prefer, noDefault } = query;
   if (!query.recursive) throw new ProblemError('BadRequest', '`recursive=false` needs `at`');
   const access = await call.past.policy(path);
   const recovery = await recoveryOf(archive, {
     path,
     overwrite,
     prefer,
+    noDefault,
     deletion: deletion === undefined ? undefined : Number(deletion),
     since: await sinceIn(archive, query.since),
     include: query.include?.split(','),
@@ -41,13 +42,14 @@ export async function recoveryFor(
       'Conflict',
       `the gap after ${formatZxid(gap.after)} may hide deletes at or below ${path}; allowGaps restores what is known`,
     );
-  if (recovery.deleters.length > 0) return recovery;
-  if (recovery.leftOut.every(({ reason }) => reason !== 'separate'))
+  if (recovery.deleters.length > 0 || noDefault === true) return recovery;
+  if (!recovery.needsChoice)
     throw new ProblemError('NotFound', `the retained history has no delete of ${path}, nor a recursive one below it`);
-  const candidates = listText(recovery.leftOut.map(rangeText));
+  const likeliest = recovery.leftOut.toSorted((a, b) => a.rank - b.rank);
+  const why = recovery.unclear === undefined ? '' : `: ${recovery.unclear}`;
   throw new ProblemError(
     'Conflict',
-    `it is unclear which delete at or below ${path} to revert; name it with \`deletion\`, or \`include\` one of ${candidates}`,
+    `it is unclear which delete at or below ${path} to revert${why}; name it with \`deletion\`, or set \`noDefault\` and \`include\` one of ${listText(likeliest.map(rangeText))}`,
   );
 }
 
@@ -66,24 +68,27 @@ export function refuseDoubts({ leftOut, doubles }: Recovery, prefer: string | un
 }
 
 export async function recoveryJson(
-  { deleters, leftOut, kept, doubles }: Recovery,
+  { deleters, leftOut, missing, kept, doubles }: Recovery,
   call: TreeCall,
 ): Promise<NonNullable<RestorePlan['recovery']>> {
-  const reverted = deleters
-    .slice(0, listedMax)
-    .map(async (one) => ({ ...(await authorJson(one.last, call)), range: rangeText(one), nodes: one.nodes }));
-  const others = leftOut.slice(0, listedMax).map(async ({ first, last, doubt, paths, reason, nodes }) => ({
-    ...(await authorJson(last, call)),
-    reason,
-    nodes,
-    ...(doubt && { doubt }),
-    range: rangeText({ first, last }),
-    paths: paths.slice(0, pathsMax),
-  }));
+  const described = async (one: Recovery['deleters'][number]) => ({
+    ...(await authorJson(one.last, call)),
+    range: rangeText(one),
+    nodes: one.nodes,
+    tops: one.tops.slice(0, pathsMax),
+  });
+  const reverted = deleters.slice(0, listedMax).map(described);
+  const byNeed = leftOut.toSorted((a, b) => Number(!a.doubt) - Number(!b.doubt) || a.rank - b.rank);
+  const listed = byNeed.slice(0, listedMax).sort((a, b) => b.last.zxid - a.last.zxid);
+  const others = listed.map(async (entry) => {
+    const { reason, doubt, seemsConsumed, merged, onward, whole, rank } = entry;
+    const paths = entry.paths.slice(0, pathsMax);
+    return { ...(await described(entry)), reason, doubt, seemsConsumed, merged, onward, whole, rank, paths };
+  });
   return {
     deleters: await Promise.all(reverted),
     leftOut: await Promise.all(others),
-    leftOutTotal: leftOut.reduce((sum, { nodes }) => sum + nodes, 0),
+    leftOutTotal: missing,
     kept: kept.slice(0, listedMax),
     keptTotal: kept.length,
     doubles: doubles.slice(0, listedMax),

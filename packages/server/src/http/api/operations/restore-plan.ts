@@ -11,6 +11,7 @@ import { zxidAt } from '../../../history/replay.ts';
 import { listText } from '../../../history/writer/goal.ts';
 import type { Goal } from '../../../history/writer/goal.ts';
 import { readLive } from '../../../history/writer/live-tree.ts';
+import { outlineOf } from '../../../history/writer/outline.ts';
 import { planOf } from '../../../history/writer/plan.ts';
 import type { Plan } from '../../../history/writer/plan.ts';
 import type { TreeCall } from '../context/call.ts';
@@ -28,10 +29,13 @@ export async function planRestore(archive: Archive, query: Query, call: TreeCall
     const recovery = await recoveryFor({ ...archive, memoryMax }, query, call);
     return { ...(await planGoal(archive, recovery, call, recovery.against)), recovery };
   }
-  if ((deletion ?? since ?? include ?? exclude ?? overwrite ?? query.prefer ?? query.keepRecreated) !== undefined)
+  if (
+    (deletion ?? query.noDefault ?? since ?? include ?? exclude ?? overwrite ?? query.prefer ?? query.keepRecreated) !==
+    undefined
+  )
     throw new ProblemError(
       'BadRequest',
-      '`at` cannot be combined with deletion, since, include, exclude, overwrite, prefer or keepRecreated',
+      '`at` cannot be combined with deletion, noDefault, since, include, exclude, overwrite, prefer or keepRecreated',
     );
   const access = await call.past.policy(top);
   const goal = await restoreGoal(
@@ -74,7 +78,7 @@ export async function applyRestore(
     if (kept.length > 0 && keepRecreated !== true)
       throw new ProblemError(
         'Conflict',
-        `no node is missing now, but these were recreated with other data or another ACL: ${listText(kept)}; set \`overwrite\` or \`keepRecreated\``,
+        `the chosen nodes are back, but these were recreated with other data or another ACL: ${listText(kept)}; set \`overwrite\` or \`keepRecreated\``,
       );
     // A copy of a data directory may end in the middle of the delete.
     if (!plan.recovery.reachedTop && newer.lastZxid < plannedAt && allowGaps !== true)
@@ -88,13 +92,18 @@ export async function applyRestore(
     transactions,
     reused: reused.slice(0, listedMax),
     changedMeanwhile: changed.length,
+    ...(plan.recovery && { missing: plan.recovery.missing }),
   };
 }
 
 export async function planJson(plan: Restore, query: Query, call: TreeCall): Promise<RestorePlan> {
   const { collisions } = plan;
+  const checked = await checkForCaller(plan, query, call, call.past);
+  const outline = outlineOf(checked.plan);
   return {
-    ...stepsJson(await checkForCaller(plan, query, call, call.past), call),
+    ...stepsJson(checked, call),
+    outline: outline.slice(0, listedMax),
+    outlineTotal: outline.length,
     at: formatZxid(plan.goal.at),
     collisions: collisions.slice(0, listedMax),
     collisionsTotal: collisions.length,
