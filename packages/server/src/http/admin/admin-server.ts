@@ -4,9 +4,6 @@
 // It binds to loopback by default. Web pages in the operator's browser can still reach it, so it checks Host and Origin
 // and sends no CORS headers. It also limits body sizes and slow callers.
 
-import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 
 import type { AuditEvent } from '@corral/core';
@@ -24,10 +21,11 @@ import { consolePath, linkPage, linkTo } from '../common/links.ts';
 import { limitConnections } from '../common/connection-limit.ts';
 import { notServingText } from '../../admin-client/not-serving.ts';
 import type { ServerStatus } from '../../status/server-status.ts';
-import { addressesToBind, unboundWarning } from '../../net/bind-addresses.ts';
 import type { BindOptions } from '../../net/bind-addresses.ts';
 import { isLoopbackAddress } from '../../util/addresses.ts';
 import { inSteps } from '../../net/write-in-steps.ts';
+import { listen } from './listen.ts';
+import type { AdminServer } from './listen.ts';
 import { LongMap, jsonPieces, renderJson } from './json.ts';
 import type { Fields } from './json.ts';
 import { prefersProtobuf, prometheusProtobuf, protobufContentType } from '../../metrics/protobuf-format.ts';
@@ -52,11 +50,7 @@ export interface AdminOptions {
   readonly badAddress?: (reply: FastifyReply) => void;
 }
 
-export interface AdminServer {
-  /** The URL that the HTTP server listens on, with the port that was actually bound. */
-  readonly url: string;
-  close(): Promise<void>;
-}
+export type { AdminServer };
 
 type CommandCaller = Caller & { readonly method: string };
 
@@ -134,33 +128,6 @@ async function listenSecurely(
     done();
   });
   return listen(app, host, port, https, 'https');
-}
-
-export async function listen(
-  app: FastifyInstance,
-  host: string,
-  port: number,
-  options: BindOptions = {},
-  scheme = 'http',
-): Promise<AdminServer> {
-  // Fastify binds every address of `localhost` by itself, but only the first would have TLS.
-  const isLeftToFastify = host === 'localhost' && scheme === 'http' && options.isIpv4Only !== true;
-  const { main = host, added } = isLeftToFastify ? {} : await addressesToBind(host, options);
-  await app.listen({ host: main, port });
-  const bound = app.server.address() as AddressInfo;
-  const second = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
-    app.server.emit('connection', socket),
-  );
-  if (added !== undefined) {
-    second.on('error', (error) => options.warn?.(unboundWarning(host, added, error)));
-    await once(second.listen(bound.port, added), 'listening').catch(() => undefined);
-  }
-  const close = (): Promise<void> => {
-    second.close();
-    return app.close();
-  };
-  const shownHost = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
-  return { url: `${scheme}://${shownHost}:${bound.port}`, close };
 }
 
 /** Builds the AdminServer without binding a port. */
