@@ -58,7 +58,7 @@ function checkClientTrust({ values, sources, problems, notices }: Draft): void {
   const keyStore = values['ssl.keyStore'];
   if (keyStore === undefined || (values['ssl.serverTrustStore'] ?? values['ssl.trustStore']) !== undefined) return;
   (values['ssl.clientAuth'] === 'need' ? problems : notices).push(
-    `${sources['ssl.keyStore']}: ssl.keyStore.location=${quote(keyStore)}: needs ssl.trustStore.location to check the certificates of clients, or ssl.clientAuth=none`,
+    `${sources['ssl.keyStore']}: ssl.keyStore.location=${quote(keyStore)}: needs ssl.trustStore.location to check the certificates of clients, or ssl.clientAuth=none if clients without one are to be admitted`,
   );
 }
 
@@ -79,7 +79,7 @@ function checkMetricsTls({ values, sources, problems, notices, ignored }: Draft)
   if (!values['metricsProvider.ssl.needsClientAuth']) return;
   if (values['metricsProvider.ssl.trustStore'] === undefined)
     problems.push(
-      `${subject}: needs metricsProvider.ssl.trustStore.location to check the certificates of clients, or metricsProvider.ssl.need.client.auth=false`,
+      `${subject}: needs metricsProvider.ssl.trustStore.location to check the certificates of clients, or metricsProvider.ssl.need.client.auth=false if anyone may read the metrics`,
     );
   if (sources.metricsPort !== 'default' && values.metricsPort >= 0)
     notices.push(

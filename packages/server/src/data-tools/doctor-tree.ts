@@ -58,7 +58,7 @@ export function reviewTreeSize(bytes: number, kind: Kind, treeBytesMax?: number)
   const enough = Math.ceil(bytes / treeWarningShare / mebibyte) * mebibyte;
   const unset = treeBytesMax === undefined ? '' : 'remove the setting and ';
   const advice =
-    `At the limit, writes that grow the tree fail: ${unset}give the server ${memoryFor(enough, kind) / mebibyte} MiB of memory, ` +
+    `At the limit, writes that grow the tree fail: ${unset}give the server at least ${memoryFor(enough, kind) / mebibyte} MiB of memory, ` +
     `or set treeBytesMax=${enough} in the configuration file (0 means no limit), which with less memory risks running out`;
   return { level: bytes > limit ? 'problem' : 'note', text: `${text}. ${advice}` };
 }

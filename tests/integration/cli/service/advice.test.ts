@@ -160,6 +160,20 @@ describe('without a running ZooKeeper', () => {
     },
   );
 
+  test('a line that cannot be evaluated moves from the script in use, but not from a backup', async () => {
+    const line = 'JVMFLAGS="$(cat options)"';
+    put('options', audit);
+    put('bin/zkServer.sh.bak', `MAIN=${mainClass}\n${line}`);
+    expect(await refusalOf(zkServer())).toContain('run it: move the file out');
+    renameSync(join(cwd, 'bin/zkServer.sh.bak'), join(cwd, 'backup'));
+    expect((await zkServer()).auditEnabled).toBe(false);
+    renameSync(join(cwd, 'backup'), join(cwd, script));
+    expect(await refusalOf(zkServer())).toContain('run it: move the line to zkEnv.sh');
+    removeLines(script, line);
+    append('bin/zkEnv.sh', line);
+    expect((await zkServer('start conf/zoo.cfg')).auditEnabled).toBe(true);
+  });
+
   test.each(['zkServer.sh.bak', 'zkServer.sh.apache.bak', 'zkServer.sh~', 'zkServer.cmd'])(
     '%s stops a start only for a protection',
     async (name) => {

@@ -1,4 +1,4 @@
-// What a switch from a serving ZooKeeper would change for its clients. The server itself starts in all of these cases.
+// Finds the harm that a switch from a serving ZooKeeper would do. The server itself starts in all of these cases.
 
 import { isIP } from 'node:net';
 import { basename, dirname } from 'node:path';
