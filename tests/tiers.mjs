@@ -45,6 +45,11 @@ export const parts = {
   repository: { tier: 'quick', paths: ['tests/repository/'], reads: everything, shared: true },
   lint: { tier: 'ci', command: ['npm', 'exec', '-c', 'node tools/lint.mjs'], reads: everything },
   releases: { tier: 'ci', paths: ['tests/compat/releases/'], reads: ['docs/reference/'] },
+  'releases-tests': {
+    tier: 'full',
+    command: ['node', 'dist/programs/tests/compat/releases/previous-tests/main.js'],
+    reads: ['tests/compat/releases/'],
+  },
   chart: { tier: 'ci', paths: ['tests/packaging/chart/'] },
   'chart-quorum': { tier: 'full', paths: under('tests/packaging/chart', 'quorum. restarts.') },
   'chart-scaling': { tier: 'full', paths: under('tests/packaging/chart', 'scaling. manifest.') },

@@ -9,12 +9,24 @@ import type { Contract } from './shapes.ts';
 
 export const records = asset('tests', 'compat', 'releases', 'test-data');
 export const releases = readdirSync(records).filter((name) => !name.startsWith('.'));
+/** The newest of them. Its own tests judge this build. */
+export const previousRelease = '66399a5f';
 /** Each check is named after its file in a record. */
-export const checks = ['declarations.json', 'routes.json', 'surface.txt', 'use.txt', 'read.txt', 'inputs.txt'];
+export const checks = [
+  'declarations.json',
+  'routes.json',
+  'surface.txt',
+  'use.txt',
+  'read.txt',
+  'inputs.txt',
+  'behavior.txt',
+];
 
 /** The frozen script behind a check; undefined if the check is the same for all releases. */
 export const scriptOf = (release: string, check: string): string | undefined =>
-  /^(use|read|inputs)\./.test(check) ? join(records, release, 'programs', check.replace('.txt', '.script')) : undefined;
+  /^(use|read|inputs|behavior)\./.test(check)
+    ? join(records, release, 'programs', check.replace('.txt', '.script'))
+    : undefined;
 
 /** Writes the file of the check into `dir`, and returns the error output of commands that failed. */
 export const observe = (checkout: string, release: string, check: string, dir: string): Promise<string> =>
