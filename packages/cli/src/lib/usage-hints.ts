@@ -88,7 +88,7 @@ export function zkCliHint(argv: readonly string[], program: Command): string | u
     if (zkCliOptions.has(word)) return `for zkCli's ${word}, use ${zkCliOptions.get(word)}, or corral cli ${word}`;
     const isServer = word === '-s' && /^[^/-]/.test(words.at(at + 1) ?? '');
     const letters = /^-([a-z]+)$/.exec(word)?.[1].split('');
-    if (isServer || letters?.every((letter) => letter in flags) !== true) continue;
+    if (isServer || letters?.every((letter) => Object.hasOwn(flags, letter)) !== true) continue;
     const letter = letters.includes('s') ? 's' : letters[0];
     const clash = letter === 's' ? 'here -s means --server; ' : '';
     return `${clash}for zkCli's -${letter}, use ${flags[letter]}, or corral cli ${name} ${word}`;

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadConfig } from '../config/load.ts';
-import type { Logger } from '../logging/logger.ts';
 import { AuditLog } from './audit-log.ts';
 
 test.each([
@@ -22,7 +21,7 @@ test.each([
   });
   const file = join(cwd, name);
   const argv = ['-Dzookeeper.audit.enable=true', `-Dzookeeper.audit.file=${file}`, ...flags];
-  const log = new AuditLog(loadConfig({ argv, env: {}, cwd }).config, {} as Logger);
+  const log = new AuditLog(loadConfig({ argv, env: {}, cwd }).config, console);
   log.record({ operation: 'serverStart', code: 0 });
   log.flush();
   expect(readFileSync(file, 'utf8').slice(0, expected.length)).toBe(expected);

@@ -169,7 +169,7 @@ export class AuditLog {
   lost = 0;
 
   /** Throws ConfigError when the file cannot be written. */
-  constructor(config: Config, logger: Logger) {
+  constructor(config: Config, logger: Pick<Logger, 'debug' | 'info' | 'warn' | 'error'>) {
     this.#config = config;
     this.#format = formatOf(config);
     this.#errors = new RepeatedNotes((level, message, facts) => logger[level](facts, message));

@@ -101,12 +101,13 @@ async function withRetry(work: () => Promise<unknown>, signal: AbortSignal, cont
   }
 }
 
-/** Logs the events, and yields once for all that have arrived since it last did. */
-async function* bursts(
+/** Logs the events, and runs one pass for all that have arrived since the last one began. */
+async function passPerBurst(
   events: AsyncIterable<StreamEvent>,
+  pass: () => Promise<void>,
   signal: AbortSignal,
   context: Context,
-): AsyncGenerator<void> {
+): Promise<void> {
   let pending = new AbortController();
   const ended = new AbortController();
   const listen = async (): Promise<void> => {
@@ -126,7 +127,7 @@ async function* bursts(
     await pause(settleMs, signal);
     if (ended.signal.aborted) return await listening;
     pending = new AbortController();
-    yield;
+    await withRetry(pass, signal, context);
   }
 }
 
@@ -142,7 +143,7 @@ async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: Glo
       const events = client.watch(source.path, { recursive: true, signal });
       await events.ready;
       await pass();
-      for await (const _ of bursts(events, signal, context)) await withRetry(pass, signal, context);
+      await passPerBurst(events, pass, signal, context);
     });
   } catch (error) {
     // A signal is the normal end, unless it leaves a pass half written.
