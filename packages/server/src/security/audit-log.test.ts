@@ -6,11 +6,11 @@ import { loadConfig } from '../config/load.ts';
 import { AuditLog } from './audit-log.ts';
 
 test.each([
-  ['zookeeper_audit.log', [], '2026-01-31 20:00:00,000 INFO o.a.z.a.Slf4jAuditLogger: user='],
-  ['zookeeper_audit.log', ['-Duser.timezone=GMT-2'], '2026-01-31 10:00:00,000 INFO'],
-  ['zookeeper_audit.log', ['-Dzookeeper.audit.format=json'], '{"time":"2026-01-31T12:00:00.000Z"'],
-  ['audit.log', ['-Duser.timezone=GMT-2'], '2026-01-31 12:00:00,000 INFO audit.Slf4jAuditLogger: user='],
-])('eight hours east of UTC, a record in %s with %j begins with %s', (name, flags, expected) => {
+  ['zookeeper_audit.log', [], -101, '2026-01-31 20:00:00,000 ERROR o.a.z.a.Slf4jAuditLogger: user='],
+  ['zookeeper_audit.log', ['-Duser.timezone=GMT-2'], 0, '2026-01-31 10:00:00,000 INFO'],
+  ['zookeeper_audit.log', ['-Dzookeeper.audit.format=json'], 0, '{"time":"2026-01-31T12:00:00.000Z"'],
+  ['audit.log', ['-Duser.timezone=GMT-2'], -101, '2026-01-31 12:00:00,000 INFO audit.Slf4jAuditLogger: user='],
+])('eight hours east of UTC, a record in %s with %j and the code %i begins with %s', (name, flags, code, expected) => {
   const cwd = mkdtempSync(join(tmpdir(), 'corral-audit-'));
   const zone = vi.spyOn(Date.prototype, 'getTimezoneOffset').mockReturnValue(-480);
   vi.setSystemTime('2026-01-31T12:00Z');
@@ -22,7 +22,7 @@ test.each([
   const file = join(cwd, name);
   const argv = ['-Dzookeeper.audit.enable=true', `-Dzookeeper.audit.file=${file}`, ...flags];
   const log = new AuditLog(loadConfig({ argv, env: {}, cwd }).config, console);
-  log.record({ operation: 'serverStart', code: 0 });
+  log.record({ operation: 'delete', code });
   log.flush();
   expect(readFileSync(file, 'utf8').slice(0, expected.length)).toBe(expected);
 });

@@ -114,7 +114,7 @@ const formats = {
   },
 
   /** Formats an event as Apache does: users without schemes, an ACL only for setAcl, and no path for a failed multi. */
-  apache(event: AuditEvent, time: string, logger = 'audit.Slf4jAuditLogger'): string {
+  apache(event: AuditEvent, time: string, source = 'INFO audit.Slf4jAuditLogger'): string {
     const { identities, operation, acl } = event;
     const user = identities === undefined ? [(processUser ??= lookUpUser())] : withoutSchemes(event);
     const fields = fieldsOf(event, user, operation === 'setAcl' ? acl : undefined);
@@ -122,7 +122,7 @@ const formats = {
     const pairs = Object.entries(fields)
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}=${escapeControls(String(value))}`);
-    return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} INFO ${logger}: ${pairs.join('\t')}`;
+    return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} ${source}: ${pairs.join('\t')}`;
   },
 };
 
@@ -131,7 +131,10 @@ function formatOf({ auditFormat, auditFile, auditTimeZone }: Config): (event: Au
   if (auditFormat !== 'apache' || !isZooKeepersAuditFile(auditFile))
     return (event, time) => formats[auditFormat](event, time.toISOString());
   const local = localClock(auditTimeZone);
-  return (event, time) => formats.apache(event, local(time).toISOString(), 'o.a.z.a.Slf4jAuditLogger');
+  return (event, time) => {
+    const level = (event.code ?? 0) === 0 ? 'INFO' : 'ERROR';
+    return formats.apache(event, local(time).toISOString(), `${level} o.a.z.a.Slf4jAuditLogger`);
+  };
 }
 
 function writeToStdout(text: string): void {
