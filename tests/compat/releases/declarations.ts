@@ -9,6 +9,8 @@ const isExternal = (symbol: ts.Symbol | undefined): boolean =>
   symbol?.declarations?.some((node) => node.getSourceFile().fileName.includes('/node_modules/')) ?? false;
 const isPrivate = (node: ts.Declaration | undefined): boolean =>
   node !== undefined && (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Private) !== 0;
+const hasDefaults = (type: ts.Type): boolean =>
+  (type as ts.GenericType).typeParameters?.every((one) => one.getDefault() !== undefined) ?? false;
 
 class Reader {
   readonly types: Contract['types'] = {};
@@ -37,7 +39,12 @@ class Reader {
     const target = reference.objectFlags & ts.ObjectFlags.Reference ? reference.target : type;
     const args = (): Shape[] => checker.getTypeArguments(reference).map((one) => this.shape(one));
     if (checker.isTupleType(type)) return { of: 'tuple', args: args() };
-    if (target !== type) return this.#define(type, '', () => ({ of: this.shape(target), args: args() }));
+    if (target !== type)
+      return this.#define(type, '', () => ({
+        of: this.shape(target),
+        args: args(),
+        ...(hasDefaults(target) && { hasDefaults: true }),
+      }));
     const symbol = type.aliasSymbol ?? type.getSymbol();
     // Pick, Record and the like are expanded. Other types of libraries change with their versions.
     const isMapped = parts.some((part) => (part as ts.ObjectType).objectFlags & ts.ObjectFlags.Mapped);

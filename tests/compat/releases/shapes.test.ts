@@ -21,6 +21,8 @@ const changes: [from: string, to: string, ...breaks: string[]][] = [
   ['Options)', 'Options & { added?: number })'],
   ['release()', 'added: number; release(why: string): void; release()'],
   ['Options', 'Renamed'],
+  ['class Lock', 'class Lock<T = never>'],
+  ['Lock { #private; path: string;', 'Lock<T = never> {', 'Lock.path is removed'],
   ['limit', 'max', 'Options.limit is removed'],
   ['5', '6', 'Options.limit no longer defaults to 5'],
   [" | 'b'", '', 'Options.mode is no longer "b"'],

@@ -7,6 +7,8 @@ export interface Structure {
   /** A generic type, and its arguments. */
   of?: Shape;
   args?: Shape[];
+  /** The generic type can be named without arguments. */
+  hasDefaults?: boolean;
   members?: Record<string, Member>;
   calls?: Signature[];
   isClass?: boolean;
@@ -91,6 +93,7 @@ class Comparison {
     if (Array.isArray(before) || Array.isArray(after)) return this.#union(before, after, flow);
     if (typeof before === 'string' || typeof after === 'string')
       return before === after || widens(unnamed(nameOf(before)), unnamed(nameOf(after))) ? [] : undefined;
+    if (!before.of && after.of && after.hasDefaults) return this.#single(old, after.of, flow);
     const key = JSON.stringify([old, now, flow]);
     if (!this.#compared.has(key)) {
       // Ends the recursion of a type that refers to itself.
