@@ -44,6 +44,6 @@ it('has reaped its child when it is abandoned, so that an exit leaves no zombie'
     "process.on('message', (name) => process.send({ name, addresses: [process.pid] }))",
   ];
   const [pid] = await ask('a');
-  await pool.abandon();
+  await new Promise<void>((done) => pool.abandon(done));
   expect(() => process.kill(Number(pid), 0)).toThrow('ESRCH');
 });

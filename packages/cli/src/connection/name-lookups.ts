@@ -28,6 +28,6 @@ export async function withNameLookups(role: 'server' | 'command', main: () => Pr
   try {
     return await main();
   } finally {
-    await pool.abandon();
+    await new Promise<void>((done) => pool.abandon(done));
   }
 }

@@ -40,9 +40,10 @@ export class LookupPool {
   }
 
   /** Kills and reaps the child processes before this process exits. Their pending lookups never call back. */
-  async abandon(): Promise<void> {
-    for (const child of this.#children) child.kill();
-    await Promise.all(this.#children.map(({ exited }) => exited));
+  abandon(done: () => void = () => undefined): void {
+    const child = this.#children.pop();
+    if (child === undefined) done();
+    else child.kill(() => this.abandon(done));
   }
 
   #inSlot(name: string, done: NameCallback): void {

@@ -29,8 +29,6 @@ export class LookupProcess {
   readonly #pending = new Map<string, NameCallback>();
   #cancelIdle: (() => void) | undefined;
   hasEnded = false;
-  /** Resolves when the child has been reaped, or could not start. */
-  readonly exited: Promise<void>;
 
   /** `lost` receives the unanswered lookups if the process dies. Throws where child processes are forbidden. */
   constructor(node: NodeProcess, command: readonly string[], lost: (name: string, done: NameCallback) => void) {
@@ -44,15 +42,12 @@ export class LookupProcess {
       windowsHide: true,
     });
     this.#child.on('message', (reply: Reply) => this.#received(reply));
-    this.exited = new Promise((resolve) => {
-      for (const event of ['error', 'exit'])
-        this.#child.on(event, () => {
-          resolve();
-          const unanswered = [...this.#pending];
-          this.kill();
-          for (const [name, done] of unanswered) lost(name, done);
-        });
-    });
+    for (const event of ['error', 'exit'])
+      this.#child.on(event, () => {
+        const unanswered = [...this.#pending];
+        this.kill();
+        for (const [name, done] of unanswered) lost(name, done);
+      });
   }
 
   get isFull(): boolean {
@@ -78,13 +73,15 @@ export class LookupProcess {
   }
 
   /** Kills the child process. Its pending lookups never call back. */
-  kill(): void {
-    if (this.hasEnded) return;
+  kill(reaped: () => void = () => undefined): void {
+    if (this.hasEnded) return reaped();
     this.hasEnded = true;
     this.#pending.clear();
-    // Stay alive to reap it: process 1 of a container may never reap an orphan.
-    this.#child.ref();
     // Without a pid, the signal would go to our own process group.
-    if (this.#child.pid !== undefined) this.#child.kill('SIGKILL');
+    if (this.#child.pid === undefined) return reaped();
+    // Stay alive until the child is reaped: process 1 of a container may never reap an orphan.
+    this.#child.ref();
+    this.#child.on('exit', () => reaped());
+    this.#child.kill('SIGKILL');
   }
 }
