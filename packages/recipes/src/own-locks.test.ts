@@ -1,4 +1,4 @@
-// What a callback may do to the lock, term or lease that it runs under.
+// Callbacks that delete or reenter the lock, term or lease that they run under.
 
 import { perms } from '@corral/client';
 import { startServer } from '@corral/testing';

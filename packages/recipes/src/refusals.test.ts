@@ -3,7 +3,7 @@
 import { json } from '@corral/client';
 import { startServer } from '@corral/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { group, once, openConfig, persistentNode, persistentTtlNode, queue, services } from './index.ts';
+import { barrier, group, lock, once, openConfig, persistentNode, persistentTtlNode, queue, services } from './index.ts';
 
 async function start(config = {}) {
   const server = await startServer({ clock: 'virtual', leaks: 'ignore', config });
@@ -34,6 +34,34 @@ test.each(['ThrottledOp', 'BadArguments'])('views retry a watch that gets %s, an
   await clock.advance('30s');
   expect([config.value, (await view.pick()).id]).toEqual([2, 'one']);
   expect(warnings).toEqual([expect.stringContaining(error)]);
+});
+
+test('a client at its watch limit gets its turn, sees its loss, and follows a group', async () => {
+  const { server, clock, zk } = await start({ watchBytesMax: 2000 });
+  const other = await server.connect();
+  await Promise.allSettled(Array.from({ length: 30 }, (_, n) => zk.exists(`/${n}`, { watch: () => undefined })));
+  await expect(zk.exists('/one-more', { watch: () => undefined })).rejects.toThrow('BadArguments');
+  const first = await lock(other, '/l').acquire();
+  const waiting = lock(zk, '/l').acquire();
+  await clock.advance('10s');
+  await first.release();
+  const held = await clock.until(waiting, '3s');
+  await other.delete(held.path);
+  await clock.advance('3s');
+  expect(held.signal.reason).toMatchObject({ reason: 'deleted' });
+  await group(other, '/workers').join('one', null);
+  expect(await clock.until(group(zk, '/workers').members(), '3s')).toMatchObject([{ id: 'one' }]);
+});
+
+test('without an offline queue, no view or wait begins during an outage', async () => {
+  const { server, clock } = await start();
+  const zk = await server.connect({ offlineQueue: false });
+  await server.kill();
+  await clock.advance('1s');
+  await expect(group(zk, '/g').members()).rejects.toThrow('ConnectionLoss');
+  await expect(services(zk, '/s').of('a').pick()).rejects.toThrow('ConnectionLoss');
+  await expect(openConfig(zk, '/c', json())).rejects.toThrow('ConnectionLoss');
+  await expect(barrier(zk, '/b').wait()).rejects.toThrow('ConnectionLoss');
 });
 
 test('a view that has failed for good warns, rejects, and keeps its last list', async () => {

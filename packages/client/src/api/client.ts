@@ -9,6 +9,7 @@ import { createNode } from '../operations/create.ts';
 import type { ParentOptions } from '../operations/create.ts';
 import { deleteObservers } from '../operations/delete-observers.ts';
 import type { DeleteObserver } from '../operations/delete-observers.ts';
+import { watchOrPoll } from '../operations/polling.ts';
 import { getConfig, reconfig } from '../operations/reconfig.ts';
 import type { EnsembleConfiguration, MembershipChange } from '../operations/reconfig.ts';
 import { toCredential } from '../session/handshake.ts';
@@ -71,9 +72,10 @@ export interface Defaults extends ScopeOptions {
   readonly policy?: CallPolicy | undefined;
 }
 
-/** What the recipes need beyond the public methods. */
+/** Internal members for the recipes. */
 interface RecipeSupport {
   readonly requestBytesMax: number;
+  readonly queuesOffline: boolean;
   readonly deleteObservers: Set<DeleteObserver>;
   withPolicy(policy: CallPolicy): Client;
 }
@@ -223,7 +225,8 @@ export class Client implements AsyncDisposable {
   /** @internal */
   get forRecipes(): RecipeSupport {
     return {
-      requestBytesMax: this.#connection.requestBytesMax,
+      requestBytesMax: this.#connection.options.requestBytesMax,
+      queuesOffline: this.#connection.options.offlineQueue !== null || this.#defaults.policy?.alwaysQueue === true,
       deleteObservers,
       withPolicy: (policy) => new Client(this.#shared, this.#view.root, { ...this.#defaults, policy }),
     };
@@ -270,9 +273,11 @@ export class Client implements AsyncDisposable {
     path: string,
     options: ReadOptions & WatchOption & { codec?: Codec<unknown> } = {},
   ): Promise<Data<unknown>> {
-    const limited = this.#limited('get', options);
-    if (options.codec === undefined) return await reads.getData(this.#view, path, limited);
-    return await reads.getValue(this.#view, path, options.codec, limited);
+    return await watchOrPoll(path, this.#limited('get', options), (limited): Promise<Data<unknown>> =>
+      limited.codec === undefined
+        ? reads.getData(this.#view, path, limited)
+        : reads.getValue(this.#view, path, limited.codec, limited),
+    );
   }
 
   /**
@@ -286,7 +291,9 @@ export class Client implements AsyncDisposable {
 
   /** Returns the Stat of a node, or null when it does not exist. A watch on a missing node fires when it is created. */
   async exists(path: string, options: ReadOptions & WatchOption = {}): Promise<Stat | null> {
-    return await reads.exists(this.#view, path, this.#limited('exists', options));
+    return await watchOrPoll(path, this.#limited('exists', options), (limited) =>
+      reads.exists(this.#view, path, limited),
+    );
   }
 
   /**
@@ -294,7 +301,9 @@ export class Client implements AsyncDisposable {
    * @throws NoNodeError when the node does not exist
    */
   async children(path: string, options: ReadOptions & WatchOption = {}): Promise<Children> {
-    return await reads.getChildren(this.#view, path, this.#limited('children', options));
+    return await watchOrPoll(path, this.#limited('children', options), (limited) =>
+      reads.getChildren(this.#view, path, limited),
+    );
   }
 
   /**

@@ -66,7 +66,7 @@ interface OpenLink {
 
 export class Connection {
   readonly machine: SessionMachine;
-  readonly requestBytesMax: number;
+  readonly options: SessionOptions;
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #hosts: HostRound;
@@ -76,7 +76,6 @@ export class Connection {
   readonly #sasl: SaslMechanism | null;
   readonly #attemptTimeoutMs: number;
   readonly #listeners: ConnectionListeners;
-  readonly #replyBytesMax: number;
   readonly #auths = new PendingAuths();
   readonly #inputs: Input[] = [];
   #stepping = false;
@@ -104,8 +103,7 @@ export class Connection {
     this.#transport = parts.transport;
     this.#clock = parts.clock;
     this.#listeners = parts.listeners;
-    this.requestBytesMax = parts.options.requestBytesMax;
-    this.#replyBytesMax = parts.options.replyBytesMax;
+    this.options = parts.options;
     this.#tracer = parts.tracer;
     this.#sasl = parts.sasl;
     this.#attemptTimeoutMs = parts.options.attemptTimeoutMs;
@@ -309,7 +307,7 @@ export class Connection {
   #openLink(number: number, target: Target): void {
     // The attempt may have timed out, or the client closed, during the DNS lookup.
     if (this.#open !== null || !this.machine.awaits(number)) return;
-    const splitter = new FrameSplitter(this.#replyBytesMax);
+    const splitter = new FrameSplitter(this.options.replyBytesMax);
     const open: OpenLink = { number, target, splitter, link: null, exchange: null, outcome: deferred<void>() };
     this.#open = open;
     this.#inbox.clear();

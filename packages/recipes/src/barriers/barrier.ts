@@ -5,7 +5,7 @@ import type { Client } from '@corral/client/core';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { retry } from '../kernel/retry.ts';
-import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
+import { withRetries, withoutTimeout, throwIfOffline } from '../kernel/scopes.ts';
 import { Waiter } from '../kernel/waiter.ts';
 
 /** A barrier that holds processes back, see `barrier`. */
@@ -41,6 +41,7 @@ export class Barrier {
   async wait(options: CallSignal = {}): Promise<void> {
     const signal = signalOf('wait', options);
     using waiter = new Waiter(this.#zk, this.path, signal);
+    throwIfOffline(this.#zk, this.path);
     while (await this.#isUp(waiter)) await waiter.wait();
   }
 

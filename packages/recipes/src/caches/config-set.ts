@@ -9,7 +9,7 @@ import { checkRecipe, checked, signalChecks, signalOf } from '../kernel/options.
 import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { report } from '../kernel/report.ts';
-import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
+import { withRetries, withoutTimeout, throwIfOffline } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
@@ -197,6 +197,7 @@ export async function openConfigSet<const P extends ConfigParts>(
   for (const [name, { path, codec }] of Object.entries(parts as ConfigParts)) {
     checkRecipe(`the part ${name}`, { zk, path, options: { codec } }, { codec: kinds.codec }, ['codec']);
   }
+  throwIfOffline(zk, '/');
   const made = new ConfigSet(zk, parts, options);
   try {
     return await withOutageTimeout(zk, '/', options.signal, (signal) => abortable(made.ready(signal), signal));

@@ -10,7 +10,7 @@ import { aclChecks, checkRecipe, checked, signalChecks, signalOf } from '../kern
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { report } from '../kernel/report.ts';
-import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
+import { withRetries, withoutTimeout, throwIfOffline } from '../kernel/scopes.ts';
 import { runCallback, runChecks } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
@@ -183,6 +183,7 @@ export async function openConfig<T>(
 ): Promise<Config<T>> {
   checkRecipe('openConfig', { zk, path, options }, known as Checks<ConfigOptions<T>>);
   checkRecipe('openConfig', { zk, path, options: { codec } }, { codec: kinds.codec }, ['codec']);
+  throwIfOffline(zk, path);
   const made = new Config(zk, path, codec, options);
   try {
     return await withOutageTimeout(zk, path, options.signal, (signal) => abortable(made.ready(signal), signal));

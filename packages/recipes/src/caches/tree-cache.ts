@@ -3,16 +3,17 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, Stat, WatchStream } from '@corral/client/core';
+import { delayAfter } from '../kernel/backoff.ts';
 import { namesIn } from '../kernel/children.ts';
 import { toError } from '../kernel/errors.ts';
 import { checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { join, nameOf, parentOf } from '../kernel/paths.ts';
 import { warnStopped } from '../kernel/report.ts';
-import { withoutTimeout } from '../kernel/scopes.ts';
+import { withoutTimeout, throwIfOffline } from '../kernel/scopes.ts';
 import { endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { Notifier, Waiter, abortable } from '../kernel/waiter.ts';
+import { Notifier, Waiter, abortable, linkedTo, pause, watchesCanceled } from '../kernel/waiter.ts';
 
 /** Options of a tree cache. */
 export interface CacheOptions {
@@ -98,7 +99,7 @@ export class TreeCache implements AsyncDisposable {
       settle = (error) => (error === null ? resolve() : reject(error));
     });
     this.ready.catch(() => undefined);
-    this.#done = this.#run(() => settle(null)).then(
+    this.#done = this.#run(zk, () => settle(null)).then(
       () => this.#finish(null, settle),
       (error: unknown) => this.#finish(toError(error), settle),
     );
@@ -109,7 +110,7 @@ export class TreeCache implements AsyncDisposable {
     return abortable(this.ready, signal);
   }
 
-  /** True if the cache may be outdated, because there is no connection or missed changes are still being read. */
+  /** True if the cache may be outdated, because there is no connection or watch, or missed changes are still being read. */
   get stale(): boolean {
     return !this.#isFresh || (this.#zk.state !== 'connected' && this.#zk.state !== 'readonly');
   }
@@ -176,7 +177,8 @@ export class TreeCache implements AsyncDisposable {
     this.#notifier.finish(failure);
   }
 
-  async #run(ready: () => void): Promise<void> {
+  async #run(caller: Client, ready: () => void): Promise<void> {
+    throwIfOffline(caller, this.path);
     using waiter = new Waiter(this.#zk, this.path, this.#stop.signal);
     const stream = this.#zk.watch(this.path, { recursive: true, signal: waiter.signal });
     let failure: { readonly error: unknown } | null = null;
@@ -185,7 +187,7 @@ export class TreeCache implements AsyncDisposable {
       waiter.notify();
     });
     try {
-      await abortable(stream.ready, waiter.signal);
+      await this.#pollUntil(stream.ready, waiter.signal, ready);
       for (;;) {
         if (failure !== null) throw (failure as { readonly error: unknown }).error;
         await this.#catchUp(waiter.signal);
@@ -197,6 +199,23 @@ export class TreeCache implements AsyncDisposable {
     } finally {
       stream.close();
       await listening;
+    }
+  }
+
+  /** While the server refuses the watch, scans at growing intervals. The cache is then usable, but `stale`. */
+  async #pollUntil(watching: Promise<void>, signal: AbortSignal, ready: () => void): Promise<void> {
+    using over = linkedTo(signal);
+    const end = (): void => over.abort(watchesCanceled);
+    watching.then(end, end);
+    for (let round = 1; ; round++) {
+      await pause(this.#zk, delayAfter(this.#zk, round, {}), over.signal).catch(() => undefined);
+      // Replies keep their order, so this one shows that the watch is not merely waiting for a connection.
+      if (!over.signal.aborted) await this.#zk.exists(this.path, { signal });
+      if (over.signal.aborted) return await abortable(watching, signal);
+      await this.#scan(signal);
+      ready();
+      this.#wasReady = true;
+      this.#notifier.notify();
     }
   }
 

@@ -17,7 +17,7 @@ import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { runHolding } from '../kernel/reentrancy.ts';
 import { isAbortOf, report } from '../kernel/report.ts';
-import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
+import { withRetries, withoutTimeout, throwIfOffline } from '../kernel/scopes.ts';
 import { limitBodies, runCallback, runChecks, unlessLost } from '../kernel/stop.ts';
 import type { RunOptions } from '../kernel/stop.ts';
 import { endOnAbort } from '../kernel/timeouts.ts';
@@ -187,6 +187,7 @@ export class Election {
 
   async *#observe(signal: AbortSignal | undefined): AsyncGenerator<Contender | null, void> {
     using waiter = new Waiter(this.#zk, this.path, signal);
+    throwIfOffline(this.#zk, this.path);
     let last: string | null | undefined;
     for (;;) {
       const leader = await this.#refresh(waiter);

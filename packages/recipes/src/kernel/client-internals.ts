@@ -11,6 +11,7 @@ interface CallPolicy {
 
 interface ClientInternals {
   readonly requestBytesMax: number;
+  readonly queuesOffline: boolean;
   withPolicy(policy: CallPolicy): Client;
   readonly deleteObservers: Set<(paths: readonly string[], outcome: Promise<unknown>) => void>;
 }

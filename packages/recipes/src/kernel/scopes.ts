@@ -1,6 +1,7 @@
 // The scopes through which recipes send their requests. Both retry a refused request with backoff, so it may run after
 // later ones. Code that depends on the order of pipelined requests must await the first, or use the caller's own client.
 
+import { ConnectionLossError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { delayAfter, requestRetries } from './backoff.ts';
 import { internalsOf } from './client-internals.ts';
@@ -28,6 +29,14 @@ export function withoutTimeout(zk: Client): Client {
   untimedScopes.set(zk, scope).set(scope, scope);
   timedScopes.set(scope, scope);
   return scope;
+}
+
+/** With `offlineQueue: false`, work that has begun outlasts an outage, but none begins during one. */
+export function throwIfOffline(zk: Client, path: string): void {
+  const isOffline = zk.state === 'connecting' || zk.state === 'suspended' || zk.state === 'lost';
+  if (!isOffline || internalsOf(zk).queuesOffline) return;
+  const message = 'the client is disconnected, and offlineQueue is false';
+  throw new ConnectionLossError('ConnectionLoss', { op: 'connect', path, message });
 }
 
 function retrying(zk: Client, kind: 'foreground' | 'background'): Client {

@@ -37,7 +37,7 @@ interface StoredItem {
   readonly envelope: Envelope;
 }
 
-/** What the end of a claim does with its item. */
+/** The state of the item after its claim has ended. */
 type Goal = 'removed' | 'returned';
 
 export class Claim {

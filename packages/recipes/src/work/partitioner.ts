@@ -266,7 +266,7 @@ export class Partitions {
       }
     })().catch((error: unknown) => notifier.finish(toError(error)));
     using waiter = new Waiter(this.#zk, this.path, signal);
-    const watch = ({ type }: WatchEvent): void => void (type === 'deleted' && notifier.notify());
+    const watch = ({ type }: WatchEvent): void => void (type !== 'changed' && notifier.notify());
     for await (let seen of notifier.each(this.#zk, this.path, waiter.signal, () => [ids])) {
       const due = this.#zk.clock.now() + settleDelay;
       const cancel = waiter.notifyAfter(settleDelay);
