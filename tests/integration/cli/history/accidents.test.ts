@@ -149,6 +149,12 @@ const accidents: Record<string, Accident> = {
     answers: 'all\nolder\noverwrite',
   },
   'a loop over six tables': { ...since, path: '/app', happen: loop },
+  'a loop, and a recreated default': {
+    ...sinceOlder,
+    path: '/app',
+    happen: (app) => loop(app).then(() => app.zk.ensurePath('/app/tables/t3/a')),
+    answers: 'since N\noverwrite',
+  },
   'a long loop, and then the parent': {
     ...since,
     path: '/app/tables',

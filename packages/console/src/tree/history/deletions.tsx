@@ -104,7 +104,7 @@ function columnsOf(top: string, rows: readonly Deletion[], onRestore: (target: T
           >
             {t.since}
           </button>
-        )}{' '}
+        )}
         <button
           class={kind === 'consumed' ? 'small' : 'small primary'}
           aria-label={t.restorePath(visible(path))}

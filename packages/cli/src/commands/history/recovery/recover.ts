@@ -144,7 +144,7 @@ async function askForDelete(
 interface Question {
   readonly text: string;
   readonly answers: Ways;
-  /** What a script gets instead. Without it the plan is written, and `verify` raises the question. */
+  /** The error for a script. Without it the plan is written, and `verify` raises the question. */
   readonly refusal?: { readonly problem: string; readonly ways: Ways };
 }
 

@@ -40,6 +40,8 @@ export class RecoveryReport {
   readonly #authors: Authors;
   readonly #chroot: Chroot;
   readonly #listsAll: boolean;
+  /** The zxid of the newest unconsumed entry of which a client has recreated a node, or 0. */
+  readonly #lastRecreated: number;
 
   private constructor(invocation: Restoring, recovery: Recovery, authors: Authors) {
     this.#invocation = invocation;
@@ -47,6 +49,7 @@ export class RecoveryReport {
     this.#authors = authors;
     this.#chroot = new Chroot(invocation.globals);
     this.#listsAll = invocation.flags.dryRun === true;
+    this.#lastRecreated = recovery.leftOut.find((one) => one.wasRecreated && !one.seemsConsumed)?.last.zxid ?? 0;
   }
 
   static async of(invocation: Restoring, { labels }: History, recovery: Recovery): Promise<RecoveryReport> {
@@ -124,12 +127,9 @@ export class RecoveryReport {
       rows.push(`... ${hidden.length} more, with ${counted(nodesIn(hidden), 'node')}; ${how}`);
     }
     if (hasPrompt) return rows;
-    if (mustChoose && leftOut.length > 1) {
-      const range = `all:0x0-${this.#authors.get(leftOut[0])!.zxid}`;
-      const everything = including(this.#invocation.flags, [leftOut[0]], range);
-      rows.push('All entries, also consumed ones; add --since 10m for only the recent ones:');
-      rows.push(...commandLines(this.#invocation, top, { 'to include them all': everything }));
-    }
+    const consumers = new Set(leftOut.filter(({ seemsConsumed }) => seemsConsumed).map(({ last }) => last.session));
+    if (mustChoose && consumers.size > 1)
+      rows.push('After a shell loop over queue items, --include all --since 10m also reverts what seems consumed.');
     return [...rows, ...loginReminder(this.#invocation)];
   }
 
@@ -160,13 +160,12 @@ export class RecoveryReport {
     if (!reachedTop && entry.last.zxid > deletion && flags.exclude === undefined)
       ways['to revert only this'] = choosingOnly(flags, [entry]);
     ways[entry.whole ? 'to include only this piece' : 'to include'] = choosing(flags, [entry]);
-    if (mayBeAccident && entry.onward) ways['to include everything since'] = choosing(flags, [entry], entry.onward);
-    return {
-      ...ways,
-      ...((mayBeAccident || entry.nodes > entry.tops.length) &&
-        entry.wasRecreated &&
-        recreatedWays('the same', Object.values(ways).at(-1)!)),
-    };
+    let wasRecreated = entry.wasRecreated && (mayBeAccident || entry.nodes > entry.tops.length);
+    if (mayBeAccident && entry.onward) {
+      ways['to include everything since'] = choosing(flags, [entry], entry.onward);
+      wasRecreated ||= this.#lastRecreated > entry.last.zxid;
+    }
+    return wasRecreated ? { ...ways, ...recreatedWays('the same', Object.values(ways).at(-1)!) } : ways;
   }
 
   #client(deletes: Deletes): string {
