@@ -209,6 +209,7 @@ describe('a recursive delete', () => {
 
   it('is chosen alike with a full cache, after an earlier one was undone by a client', async () => {
     const directory = new Directory();
+    directory.time = Date.now();
     const old = ['/a/old', ...Array.from({ length: 300 }, (_, at) => `/a/old/${at}`)];
     for (const path of ['/a', '/a/new', '/a/new/x', ...old, ...old.toReversed(), ...old]) directory.write(path, true);
     for (const path of ['/a/new/x', '/a/new']) directory.write(path, true, 2n);
