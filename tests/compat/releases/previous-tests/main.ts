@@ -2,7 +2,7 @@
 
 import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startVitest } from 'vitest/node';
 import type { TestModule, Vitest } from 'vitest/node';
@@ -49,13 +49,18 @@ function failuresIn(file: TestModule): string[] {
   return names.map((name) => `${file.relativeModuleId} > ${name}`);
 }
 
+function unhandled(error: unknown): string {
+  const { name, VITEST_TEST_PATH: file = '.' } = error as Error & { VITEST_TEST_PATH?: string };
+  return `${relative('.', file)} > (unhandled ${name})`;
+}
+
 /** Prints the differences, and returns whether exactly the listed ones occurred. */
 function judge({ state }: Vitest, files: string[]): boolean {
   const ended = state.getTestModules().filter((file) => !['queued', 'pending'].includes(file.state()));
   const found = [
     ...ended.flatMap(failuresIn),
     ...files.filter((file) => !ended.some((one) => one.relativeModuleId === file)).map((file) => `${file} did not end`),
-    ...state.getUnhandledErrors().map((error) => `unhandled: ${(error as Error).message}`),
+    ...state.getUnhandledErrors().map(unhandled),
   ];
   if (!ended.some((file) => [...file.children.allTests('passed')].length > 0)) found.push('no test passed');
   const listed = [...allowedBreaks(previousRelease, 'tests'), ...Object.keys(reworded)];
