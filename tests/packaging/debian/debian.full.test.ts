@@ -72,6 +72,9 @@ test('the package is installed, started, upgraded and removed', async () => {
   await step('installs where no systemd runs, with a user who owns only the data', async () => {
     expect(await chroot('dpkg --install /srv/corral_*-1_*.deb')).toMatch(/systemctl enable --now corral/);
     expect(await chroot('dpkg --verify corral')).toBe('');
+    expect(await chroot('cat /var/lib/dpkg/info/corral.conffiles')).toBe(
+      '/etc/corral/zoo.cfg\n/etc/logrotate.d/corral\n',
+    );
     expect(await chroot('getent passwd corral')).toMatch(/^corral:x:\d{3}:.*nologin$/m);
     expect(await chroot('stat -c "%U:%G %a" /var/lib/corral /etc/corral /usr/bin/corral')).toBe(
       'corral:corral 750\nroot:corral 750\nroot:root 755\n',

@@ -12,15 +12,17 @@ import { freePort, freePorts } from '../../../harness/ports.ts';
 import { answering } from '../settings/answering.ts';
 import { mockLookup } from './mock-lookup.ts';
 
-const both = ['::1', '127.0.0.1'];
+/** Unlike ::1, this address also exists where IPv6 is turned off, as in many containers. */
+const ipv6 = '::ffff:127.0.0.2';
+const both = [ipv6, '127.0.0.1'];
 
 test.each([
-  ['dual', both, false, '::1 127.0.0.1'],
+  ['dual', both, false, both.join(' ')],
   ['four-first', both.toReversed(), false, '127.0.0.1'],
   ['four-only', both, true, '127.0.0.1'],
   ['localhost', both, true, '127.0.0.1'],
-  ['six', ['::1'], true, '::1'],
-  ['foreign-four', ['::1', '192.0.2.1'], false, '::1'],
+  ['six', [ipv6], true, ipv6],
+  ['foreign-four', [ipv6, '192.0.2.1'], false, ipv6],
   ['foreign-six', ['2001:db8::1', '127.0.0.1'], false, '127.0.0.1'],
 ])('the name %s, with %j and preferIPv4Stack=%s, is bound on %s', async (name, addresses, isIpv4Only, bound) => {
   mockLookup(() => addresses);
@@ -47,7 +49,7 @@ test.each([
   });
   try {
     for (const port of ports) expect(await answering(port, both)).toBe(bound);
-    for (const host of bound.replace('::1', '[::1]').split(' '))
+    for (const host of bound.replace(ipv6, `[${ipv6}]`).split(' '))
       expect(await (await fetch(`http://${host}:${admin}/commands/ruok`)).text()).toContain('ruok');
   } finally {
     await server.stop();
@@ -71,7 +73,7 @@ test('a taken IPv4 port only warns, and both addresses follow a reconfiguration'
   other.close();
   for (const wanted of [number, number, 0]) {
     const [port] = await listeners.moveTo([{ host: 'taken', number: wanted }]);
-    expect(await answering(port, both)).toBe('::1 127.0.0.1');
+    expect(await answering(port, both)).toBe(both.join(' '));
   }
   expect(await answering(number, both)).toBe('');
   expect(warnings).toEqual([expect.stringMatching(/taken .* 127.0.0.1: .*EADDRINUSE/)]);

@@ -23,7 +23,7 @@ import { WireClient } from '../wire.ts';
 import { inDirectory, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 import { corral } from '../../../harness/places.ts';
-import { answering } from './answering.ts';
+import { answering, listensOnIpv6 } from './answering.ts';
 import { alone, onFiles, running } from './running.ts';
 
 const started = (): string => 'started';
@@ -172,8 +172,8 @@ export const processProofs: Proofs = {
     alone(({ port }) => answering(port)),
   ),
   isIpv4Only: proof(
-    { true: '127.0.0.1', false: '127.0.0.1 ::1' },
-    onFiles(makeMember, () => answering(quorumPort, ['127.0.0.1', '::1'])),
+    { true: false, false: true },
+    onFiles(makeMember, () => listensOnIpv6(quorumPort)),
     { ...asMember, quorumListenOnAllIPs: true },
   ),
   clientPortListenBacklog: proof(
