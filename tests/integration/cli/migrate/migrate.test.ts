@@ -97,6 +97,11 @@ describe('the check for refused writes and clients', () => {
     expect(`${level} ${text}`).toMatch(verdict);
   });
 
+  it('says so if it cannot see the logins', () => {
+    const { members } = ensemble({ hasProperties: false }, { metrics: small });
+    expect(reportedRefusals(members[0], members)[0].text).toMatch(/logins were not checked.*--config/);
+  });
+
   it('names a migrated member whose limit the tree exceeds', () => {
     const limits = [0, 99, 100].map((limit) => ({ metrics: { tree_size_bytes: 100, tree_limit_bytes: limit } }));
     const found = exceededLimits(ensemble(...limits, {}).members);

@@ -81,6 +81,11 @@ describe('corral init --from', () => {
     expect(out + written('README.txt')).not.toContain('hush');
   });
 
+  it('stops ZooKeeper only after a check of the local files', async () => {
+    await init();
+    expect(written('README.txt')).toContain(`--config ${cfg()} &&\n  sudo systemctl disable --now zookeeper`);
+  });
+
   it('keeps the properties that have an effect, hides secrets, and says what changes', async () => {
     configure('jvm.pause.monitor=true\nautopurge.purgeInterval=0\n');
     put('environment', 'JAVA_OPTS="-Xmx$(free) -Djute.maxbuffer=4000000"\n');

@@ -74,7 +74,7 @@ export function summary({ configFile, loaded, user, group, source, kept, changes
   ]);
 }
 
-function steps({ loaded: { ensemble } }: Host): string {
+function steps({ configFile, loaded: { ensemble } }: Host): string {
   const swap = (from: string, to: string, way: string): string[] => [
     ...(ensemble === undefined ? [] : [`  corral migrate check ${ensemble.sid}${way} --wait 5m -s HOST:PORT,... &&`]),
     `  sudo systemctl disable --now ${from} && sudo systemctl enable --now ${to}`,
@@ -86,6 +86,7 @@ function steps({ loaded: { ensemble } }: Host): string {
     '  sudo systemctl daemon-reload',
     '',
     "Back up the data, and change over. If ZooKeeper's service has another name, put that here and in the unit:",
+    `  sudo corral doctor --config ${configFile} &&`,
     ...swap('zookeeper', 'corral', ''),
     '',
     ensemble === undefined ? 'To go back:' : 'To go back (without the check, if this member is down anyway):',

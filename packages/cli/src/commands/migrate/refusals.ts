@@ -41,6 +41,8 @@ export function reportedRefusals(next: Member, members: readonly Member[]): Find
     enforceAuthEnabled: valueOf('enforce.auth.enabled') === 'true',
     enforceAuthSchemes: valueOf('enforce.auth.schemes')?.split(',') ?? [],
   }).map(({ text }) => ({ level: 'problem', text }));
+  if (!next.hasProperties)
+    found.push({ level: 'note', text: 'its logins were not checked: run this on its machine with --config' });
   const bytes = treeBytesOf(members);
   const limit = valueOf('treeBytesMax');
   found.push(

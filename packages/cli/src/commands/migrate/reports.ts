@@ -76,7 +76,9 @@ export function planReport(facts: Facts, goal: Goal, check: readonly string[]): 
 }
 
 const preparations = {
-  Corral: 'First, on every machine: run corral init --from with its zoo.cfg, and install the files that it writes.',
+  Corral:
+    'First, on every machine: run corral init --from with its zoo.cfg, and install the files that it writes. ' +
+    'Continue only if corral doctor --config succeeds there.',
   ZooKeeper: 'First, on every machine: make sure that ZooKeeper 3.8 or 3.9 is installed, with the present zoo.cfg.',
 };
 
