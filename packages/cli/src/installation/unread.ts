@@ -100,5 +100,7 @@ export const foreignVariables = ['JAVA_OPTS', 'KAFKA_OPTS', 'EXTRA_ARGS', 'ZOOKE
 export const unreadVariables = (names: readonly string[], variables: Env): JavaOption[] =>
   names
     .flatMap((name) => propertiesIn(variables[name] ?? '', name))
-    .filter(({ text }) => /^-D(zookeeper|jute|znode|readonlymode|java\.security)\./.test(text))
+    .filter(({ text }) =>
+      /^-D(zookeeper|jute|znode|readonlymode|java\.security)\.|^-Djava\.net\.preferIPv4Stack=/.test(text),
+    )
     .map((option) => ({ ...option, isShared: true }));

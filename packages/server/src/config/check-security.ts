@@ -107,8 +107,9 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
     if (name.startsWith('admin') && !values.adminEnabled) continue;
     if (name === 'quorumSasl' && imageLogins?.members !== undefined) continue;
     const { key, kind, from } = settings[dependency];
+    const caveat = dependency === 'adminForceHttps' ? ' if every caller has a certificate; otherwise remove it' : '';
     if (isOn(name) && !isOn(dependency))
-      problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}`);
+      problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}${caveat}`);
   }
   if (checksClients) checkClientTrust(draft);
   checkMetricsTls(draft);

@@ -184,7 +184,7 @@ function contradictions(set: Variables, env: Container['env']): string[] {
   if (anonymous.length === 0 || isAllowed !== needsLogin || set.size === 0) return found;
   const name = anonymous.find((one) => parseYesNo(env[one]) === isAllowed)!;
   const problem = needsLogin
-    ? `contradicts ${shown('ZOO_ENABLE_AUTH')}, which makes every client log in; remove one`
+    ? `contradicts ${shown('ZOO_ENABLE_AUTH')}, which makes every client log in; remove one: ${name} to require logins, or ZOO_ENABLE_AUTH to admit anyone`
     : 'needs ZOO_ENABLE_AUTH=yes, with ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS';
   return [...found, `${shown(name)} ${problem}`];
 }

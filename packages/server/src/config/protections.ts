@@ -48,10 +48,14 @@ export function checkLostProtections(draft: Draft, { entries, overridden }: Coll
   }
   for (const entry of overridden) {
     const meaning = meaningOf(entry);
-    if (meaning.kind === 'row' && isLost(draft, meaning.name, entry.value))
-      draft.problems.push(
-        `${entry.where}: has no effect with a configuration file, ${lessSafe}. Set ${meaning.row.key} in the file if all clients are ready; otherwise remove the variable`,
-      );
+    if (meaning.kind !== 'row' || !isLost(draft, meaning.name, entry.value)) continue;
+    // The variables that list the users have no effect either.
+    const lacksUsers =
+      meaning.name === 'requiresSasl' && (draft.values.usersFile ?? draft.values.jaasFile) === undefined;
+    const keys = lacksUsers ? `${meaning.row.key} and ${settings.usersFile.key}` : meaning.row.key;
+    draft.problems.push(
+      `${entry.where}: has no effect with a configuration file, ${lessSafe}. Set ${keys} in the file if all clients are ready; otherwise remove the variable`,
+    );
   }
 }
 

@@ -33,16 +33,26 @@ export function checkUnreadSettings(draft: Draft, collected: Collected, { listDi
   const lost = differences.filter(({ name, entry }) => isLost(draft, name, entry.value));
   const files = listDir(join(draft.values.dataDir, 'version-2'));
   const hasServed = files.includes(rosterFile) || files.includes(newestLogFile);
-  const problems = collected.unread.flatMap((entry) => unsupported(entry, draft) ?? []);
+  const isTakeover = (entry: Unread): boolean => !hasServed || entry.isInEffect !== undefined;
+  const problems: string[] = [];
+  for (const entry of collected.unread) {
+    const text = unsupported(entry, draft);
+    if (text === undefined) continue;
+    if (isTakeover(entry)) problems.push(`${text}, ${lessSafe}. ${doWithout(entry)}`);
+    else draft.notices.push(text);
+  }
+  const needed = differences.filter((difference) => {
+    const { entry, name } = difference;
+    if (lost.includes(difference)) return true;
+    return entry.isShared !== true && (isTakeover(entry) || (lost.length > 0 && loginSettings.includes(name)));
+  });
+  // Earlier releases started without preferIPv4Stack, so it only completes the advice of another refusal.
+  const isRefused = problems.length > 0 || needed.some(({ name }) => name !== 'isIpv4Only');
   for (const difference of differences) {
-    const { entry, name, key, used } = difference;
-    const isTakeover = !hasServed || entry.isInEffect !== undefined;
-    const isNeeded = isTakeover || (lost.length > 0 && loginSettings.includes(name));
-    // Earlier releases started without this one, so only the doctor insists on it.
-    const isRefused = lost.includes(difference) || (isNeeded && entry.isShared !== true && name !== 'isIpv4Only');
+    const { entry, key, used } = difference;
     const effect = used === undefined ? `sets ${key}` : `gives ${key} another value than ${used.where}`;
     const text = `${entry.where} is not applied by this way of starting, and ${effect}`;
-    if (isRefused) problems.push(`${text}. ${adviceOn(difference, collected)}`);
+    if (isRefused && needed.includes(difference)) problems.push(`${text}. ${adviceOn(difference, collected)}`);
     else draft.notices.push(text);
   }
   draft.problems.push(...new Set(problems));
@@ -67,7 +77,7 @@ function unsupported(entry: Unread, draft: Draft): string | undefined {
   const meaning = meaningOf(entry);
   if (meaning.kind !== 'refused' || entry.isShared === true || reasonToIgnore(draft, entry) !== undefined)
     return undefined;
-  return `${entry.where}: ${entry.key}: ${meaning.reason}, ${lessSafe}. ${doWithout(entry)}`;
+  return `${entry.where}: ${entry.key}: ${meaning.reason}`;
 }
 
 const doWithout = ({ isInEffect }: Unread): string =>

@@ -1,7 +1,7 @@
 // Tells before a switch or an upgrade whether a tree is within `treeBytesMax`.
 
 import { randomInt } from 'node:crypto';
-import { RecoveryRefused, TreeMeter, nodeBytes, recover } from '@corral/core';
+import { RecoveryRefused, TreeMeter, logFilesIn, nodeBytes, recover } from '@corral/core';
 import { byteText } from '@corral/protocol';
 import { treeWarningShare } from '../cluster/tree-size.ts';
 import type { LoadedConfig } from '../config/load.ts';
@@ -15,16 +15,25 @@ type Kind = 'standalone' | 'member';
 
 const mebibyte = 1 << 20;
 
+interface Measured {
+  readonly bytes: number;
+  readonly failure?: string;
+  /** More is missing than the end of the newest log, to which a server may be appending. */
+  readonly isUnknown?: boolean;
+}
+
 class TooLarge extends Error {}
 
 /** Only reads. A running server may write and purge meanwhile, so a failure leaves the size up to that point. */
-function measure({ snapDir, logDir }: Pick<Diagnosis, 'snapDir' | 'logDir'>): { bytes: number; failure?: string } {
+function measure({ snapDir, logDir }: Pick<Diagnosis, 'snapDir' | 'logDir'>): Measured {
   const growing = (nodes: number): void => {
     if (nodes * nodeBytes > availableMemory().container) throw new TooLarge('it is larger than the memory');
   };
   let meter: TreeMeter | undefined;
   const newMeter = (): TreeMeter => (meter = new TreeMeter(randomInt(2 ** 31), growing));
+  let newestLog: string | undefined;
   try {
+    newestLog = logFilesIn(new NodeFiles().list(logDir)).at(-1)?.name;
     const options = { snapDir, logDir, readOnly: true, trustEmptySnapshot: true, forceSync: false };
     return { bytes: recover(new NodeFiles(), options, newMeter).target.sizeBytes };
   } catch (error) {
@@ -33,7 +42,8 @@ function measure({ snapDir, logDir }: Pick<Diagnosis, 'snapDir' | 'logDir'>): { 
       error instanceof RecoveryRefused
         ? `${error.facts.file} is being written, or else needs doctor --data-dir`
         : (error as Error).message;
-    return { bytes: meter?.sizeBytes ?? 0, failure };
+    const isAtEnd = error instanceof RecoveryRefused && error.facts.file === `${logDir}/${newestLog}`;
+    return { bytes: meter?.sizeBytes ?? 0, failure, isUnknown: !isAtEnd && !(error instanceof TooLarge) };
   }
 }
 
@@ -63,19 +73,27 @@ export function reviewTreeSize(bytes: number, kind: Kind, treeBytesMax?: number)
   return { level: bytes > limit ? 'problem' : 'note', text: `${text}. ${advice}` };
 }
 
-function reviewFiles(dirs: Pick<Diagnosis, 'snapDir' | 'logDir'>, kind: Kind, treeBytesMax?: number): Verdict[] {
-  const { bytes, failure } = measure(dirs);
+function reviewFiles(
+  dirs: Pick<Diagnosis, 'snapDir' | 'logDir'>,
+  kind: Kind,
+  treeBytesMax?: number,
+  isStrict = false,
+): Verdict[] {
+  const first = measure(dirs);
+  // A new snapshot or a purge may have come in between.
+  const { bytes, failure, isUnknown = false } = first.isUnknown === true ? measure(dirs) : first;
   const found = bytes === 0 ? [] : [reviewTreeSize(bytes, kind, treeBytesMax)];
   const throttling = throttlingWarning(bytes, kind);
   if (throttling !== undefined) found.push({ level: 'note', text: throttling });
-  if (failure !== undefined) found.push({ level: 'note', text: `the tree was not measured to its end: ${failure}` });
+  const level = isStrict && isUnknown && treeBytesMax !== 0 ? 'problem' : 'note';
+  if (failure !== undefined) found.push({ level, text: `the tree was not measured to its end: ${failure}` });
   return found;
 }
 
-/** Checks the size of the tree in the data directory of a configuration. Its server may be running. */
-export function reviewTree({ config, sources, ensemble }: LoadedConfig): Verdict[] {
+/** Checks the size of a configuration's tree. Its server may be running. With `isStrict`, an unknown size is a problem. */
+export function reviewTree({ config, sources, ensemble }: LoadedConfig, isStrict = false): Verdict[] {
   const configured = sources.treeBytesMax === 'default' ? undefined : config.treeBytesMax;
-  return reviewFiles(directoriesOf(config), ensemble === undefined ? 'standalone' : 'member', configured);
+  return reviewFiles(directoriesOf(config), ensemble === undefined ? 'standalone' : 'member', configured, isStrict);
 }
 
 /** Reports the size of the tree, and the limit that a server would have with the memory of this process. */

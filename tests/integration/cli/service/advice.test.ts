@@ -7,6 +7,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { apacheOn } from '../../../../packages/cli/src/installation/inspect.ts';
 import { cwd, doctor, mainClass, put, runApache, server, useInstallation, zkServer } from './installation.ts';
 
 useInstallation();
@@ -16,6 +17,7 @@ const skipAcl = '-Dzookeeper.skipACL=yes';
 const audit = '-Dzookeeper.audit.enable=true';
 const sasl = '-Dzookeeper.sessionRequireClientSASLAuth=true';
 const scheme = '-Dzookeeper.requireClientAuthScheme=sasl';
+const ipv4 = '-Djava.net.preferIPv4Stack=true';
 const large = '-Djute.maxbuffer=4000000';
 
 const append = (file: string, line: string): void => appendFileSync(resolve(cwd, file), `\n${line}\n`);
@@ -81,7 +83,7 @@ describe('beside a running ZooKeeper', () => {
   });
 
   test('only the doctor insists on IPv4', async () => {
-    await runApache(['-Djava.net.preferIPv4Stack=true']);
+    await runApache([ipv4]);
     expect((await zkServer('restart')).isIpv4Only).toBe(false);
     follow(await problems());
     expect([await problems(), (await zkServer('restart')).isIpv4Only]).toEqual(['', true]);
@@ -94,6 +96,37 @@ describe('beside a running ZooKeeper', () => {
     expect(await problems()).toMatch(/^.*apache:3 sets ZOOPIDFILE.* move the line to zkEnv.sh.*$/);
     removeLines(script, 'own.pid');
     expect(await problems()).toBe('');
+  });
+
+  test('the doctor accepts such a line if the new script finds ZooKeeper without it', async () => {
+    put(script, `MAIN=${mainClass}\nZOOPIDFILE=\${ZOOPIDFILE:-other.pid}`);
+    put('conf/java.env', `ZOOPIDFILE='${cwd}/own.pid'`);
+    await runApache();
+    expect(await problems()).toContain('sets ZOOPIDFILE');
+    put('own.pid', String(apacheOn(join(cwd, 'kept'))!.pid));
+    expect(await problems()).toBe('');
+  });
+
+  test.each([[[ipv4]], [[]]])(
+    'with %j in java.env, the doctor tells how corral server stays on IPv4',
+    async (flags) => {
+      setIn('conf/java.env', ...flags);
+      await runApache([ipv4]);
+      const [note] = /^note corral server would accept IPv6.*/m.exec(await doctor())!;
+      expect((await server(follow(note), 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
+    },
+  );
+
+  test.each([
+    ['snapshot.1', 'problem'],
+    ['log.1', 'note'],
+  ])('a tree that cannot be measured beyond %s is a %s, and after the switch a note', async (name, level) => {
+    mkdirSync(join(cwd, 'kept/version-2'), { recursive: true });
+    put(`kept/version-2/${name}`, 'neither a snapshot nor a log');
+    const stop = await runApache();
+    expect(await doctor()).toContain(`${level} the tree was not measured`);
+    await stop();
+    expect(await doctor()).toContain('note the tree was not measured');
   });
 
   const enforce = 'enforce.auth.enabled=true\nenforce.auth.schemes=';
@@ -125,6 +158,12 @@ describe('without a running ZooKeeper', () => {
     const env = follow((await refusalOf(server({}, 'conf/zoo.cfg'))).split('\n')[0]);
     follow(await refusalOf(server(env, 'conf/zoo.cfg')));
     expect((await server(env, 'conf/zoo.cfg')).config).toMatchObject({ juteMaxBuffer: 4e6, auditEnabled: true });
+  });
+
+  test('the advice for corral server keeps IPv6 closed', async () => {
+    setIn('conf/java.env', large, ipv4);
+    const env = follow(await refusalOf(server({}, 'conf/zoo.cfg')));
+    expect((await server(env, 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
   });
 
   test.each([
@@ -187,6 +226,62 @@ describe('without a running ZooKeeper', () => {
   );
 });
 
+describe('a setting that needs another', () => {
+  const prometheus = 'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
+  test.each([
+    ['secureClientPort=2', 'ssl', { 'ssl.clientAuth': 'need', clientPort: 1 }],
+    ['client.portUnification=true', 'ssl', { 'ssl.clientAuth': 'need' }],
+    ['admin.forceHttps=true\nadmin.needClientAuth=true', 'ssl.quorum', { adminNeedClientAuth: true }],
+    [
+      `${prometheus}\nmetricsProvider.httpsPort=2`,
+      'metricsProvider.ssl',
+      { 'metricsProvider.ssl.needsClientAuth': true },
+    ],
+  ])('the first advice on %j is a trust store, which keeps the check of clients', async (lines, scope, wanted) => {
+    append('conf/zoo.cfg', `${lines}\n${scope}.keyStore.location=/keys`);
+    append('conf/zoo.cfg', `${/needs ([\w.]+)/.exec(await refusalOf(zkServer()))![1]}=/trusted`);
+    expect(await zkServer()).toMatchObject({ ...wanted, [`${scope}.trustStore`]: '/trusted' });
+  });
+
+  test('the advice on admin.needClientAuth without HTTPS keeps the callers that use HTTP', async () => {
+    append('conf/zoo.cfg', 'admin.needClientAuth=true\nssl.quorum.trustStore.location=/trusted');
+    expect(await refusalOf(zkServer())).toContain('if every caller has a certificate; otherwise remove it');
+    removeLines('conf/zoo.cfg', 'admin.needClientAuth');
+    expect((await zkServer()).adminForceHttps).toBe(false);
+  });
+});
+
+describe('image variables', () => {
+  const logins = { ZOO_ENABLE_AUTH: 'yes', ZOO_SERVER_USERS: 'a', ZOO_SERVER_PASSWORDS: 'b' };
+  const image = async (env: Record<string, string | undefined>, ...argv: string[]) =>
+    (await server(env, ...argv)).config;
+
+  test.each([
+    ['ZOO_ADMINSERVER_ENABLED', 'false', { adminEnabled: false }],
+    ['ZOO_CFG_EXTRA', 'audit.enable=true', { auditEnabled: true }],
+  ])('the advice on %s beside a configuration file keeps the protection', async (name, value, wanted) => {
+    const [, key] = /Set (\S+) in the file/.exec(await refusalOf(image({ [name]: value }, 'conf/zoo.cfg')))!;
+    append('conf/zoo.cfg', `${key}=${value.split('=').at(-1)}`);
+    expect(await image({ [name]: value }, 'conf/zoo.cfg')).toMatchObject(wanted);
+  });
+
+  test('the advice on a demand for logins also asks for their users', async () => {
+    const refusal = await refusalOf(image(logins, 'conf/zoo.cfg'));
+    const [, demand, users] = /Set (\S+) and (\S+) in the file/.exec(refusal)!;
+    append('conf/zoo.cfg', `${demand}=true\n${users}=/users`);
+    expect(await image(logins, 'conf/zoo.cfg')).toMatchObject({ requiresSasl: true, usersFile: '/users' });
+  });
+
+  test.each([
+    ['require logins', true],
+    ['admit anyone', false],
+  ])('of two that contradict each other, the advice tells which to remove to %s', async (goal, requiresSasl) => {
+    const env = { ...logins, ALLOW_ANONYMOUS_LOGIN: 'yes' };
+    const [, name] = new RegExp(`(\\w+) to ${goal}`).exec(await refusalOf(image(env)))!;
+    expect(await image({ ...env, [name]: undefined })).toMatchObject({ requiresSasl });
+  });
+});
+
 describe.each(['roster', 'newestLog'])('once Corral has written %s', (name) => {
   function served(...flags: string[]): void {
     mkdirSync(join(cwd, 'kept/version-2'), { recursive: true });
@@ -202,6 +297,16 @@ describe.each(['roster', 'newestLog'])('once Corral has written %s', (name) => {
     await server({}, 'conf/zoo.cfg');
     put('other.cfg', 'dataDir=kept');
     expect(await refusalOf(server({}, 'conf/zoo.cfg'))).toContain('jute.maxbuffer');
+  });
+
+  test('the doctor names what corral server leaves out', async () => {
+    served(large);
+    expect(await doctor()).toMatch(/^note with corral server, .*java.env .* sets jute.maxbuffer$/m);
+  });
+
+  test('an unread key that Corral lacks only warns', async () => {
+    served('-Dzookeeper.audit.enabled=true');
+    expect((await server({}, 'conf/zoo.cfg')).notices.join()).toContain('audit.enabled');
   });
 
   test('a lost protection is still refused, together with the logins that it needs', async () => {

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ConfigError, loadConfig, reviewTree, voteNotes } from '@corral/server';
 import { isImageConfig, textOf } from '../../installation/files.ts';
-import { inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
+import { apacheOn, inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
 import type { InspectOptions, Inspected } from '../../installation/inspect.ts';
 import { serverEnv } from '../../installation/installation.ts';
 import { plainServerEnv } from '../../installation/plain-server.ts';
@@ -12,7 +12,7 @@ import { reviewStartup } from '../../installation/review.ts';
 import type { Findings } from '../../installation/review.ts';
 import type { Context, ProcessState } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { switchProblems } from './switch.ts';
+import { plainIpv6Notes, switchProblems } from './switch.ts';
 
 interface ReviewOptions extends InspectOptions {
   /** The server will run in the unit of `init --from`, which has the properties of the start files. */
@@ -46,7 +46,7 @@ export async function reviewFile(file: string, options: ReviewOptions, context: 
   if (found.some(({ level }) => level === 'problem')) return found;
   const isTakeover = options.isTakeover === true || java.isRunning;
   const usesFiles = options.runStartFiles === true || isImageConfig(argv[0], env) || hasReplacedScript(argv[0]);
-  return [...found, ...(await reviewPlainStart(argv, own, isTakeover || usesFiles ? 'note' : 'problem'))];
+  return [...found, ...(await reviewPlainStart(argv, own, java, isTakeover || usesFiles ? 'note' : 'problem'))];
 }
 
 function hasReplacedScript(configFile: string): boolean {
@@ -55,10 +55,17 @@ function hasReplacedScript(configFile: string): boolean {
 }
 
 /** `corral server` runs no start file. That is a problem unless the server is known to start in another way. */
-async function reviewPlainStart(argv: string[], own: ProcessState, level: 'note' | 'problem'): Promise<Findings> {
+async function reviewPlainStart(
+  argv: string[],
+  own: ProcessState,
+  java: Inspected,
+  level: 'note' | 'problem',
+): Promise<Findings> {
   try {
-    loadConfig({ argv, env: await plainServerEnv(argv[0], own), cwd: own.cwd });
-    return [];
+    const plain = loadConfig({ argv, env: await plainServerEnv(argv[0], own), cwd: own.cwd });
+    const unread = plain.notices.filter((text) => java.files.some((file) => text.startsWith(file)));
+    const notes = [...unread.map((text) => `with corral server, ${text}`), ...plainIpv6Notes(plain, java)];
+    return notes.map((text) => ({ level: 'note', text }));
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof UsageError)) throw error;
     const found = error.message.split('\n').map((why) => ({ level, text: `corral server would not start: ${why}` }));
@@ -77,5 +84,6 @@ async function review(argv: string[], java: Inspected, { back }: ReviewOptions):
   for (const text of voteNotes(loaded)) found.push({ level: 'note', text });
   if (back === true) return found;
   for (const text of await switchProblems(loaded, java)) found.push({ level: 'problem', text });
-  return [...found, ...reviewTree(loaded)];
+  const isBeforeSwitch = apacheOn(loaded.config.dataDir) !== undefined;
+  return [...found, ...reviewTree(loaded, isBeforeSwitch)];
 }

@@ -2,14 +2,17 @@
 
 import { isIP } from 'node:net';
 import { basename, dirname } from 'node:path';
-import type { Config, LoadedConfig } from '@corral/server';
+import type { Config, JavaOption, LoadedConfig } from '@corral/server';
 import { askSrvr } from '../../admin-client/local-server.ts';
 import { apacheOn, binDirBeside, optionsOf } from '../../installation/inspect.ts';
 import type { Inspected } from '../../installation/inspect.ts';
 import { propertiesOf } from '../../installation/java-options.ts';
 import { pidFileEdits } from '../../installation/unread.ts';
+import { pidFileIn, readPid } from '../server/background.ts';
 
 const queryMs = 3000;
+const ipv4 = 'java.net.preferIPv4Stack';
+const ipv4Line = `export JVMFLAGS="$JVMFLAGS "-D${ipv4}=true`;
 
 type Logins = Pick<Config, 'requiredScheme' | 'requiresSasl' | 'enforceAuthEnabled' | 'enforceAuthSchemes'>;
 
@@ -36,20 +39,32 @@ export async function switchProblems(loaded: LoadedConfig, java: Inspected): Pro
   const apache = apacheOn(loaded.config.dataDir);
   const problems = await loginProblems(loaded, java, apache !== undefined);
   if (apache === undefined) return problems;
-  const ipv4 = 'java.net.preferIPv4Stack';
-  if (propertiesOf(optionsOf(apache)).get(ipv4)?.toLowerCase() === 'true' && mayOpenIpv6(loaded))
+  if (isIpv4Only(optionsOf(apache)) && mayOpenIpv6(loaded))
     problems.push(
       `the running ZooKeeper (process ${apache.pid}) has -D${ipv4}=true, without which Corral would accept IPv6 too. ` +
-        `Add to ${placeOf(java.startFile)}: export JVMFLAGS="$JVMFLAGS "-D${ipv4}=true`,
+        `Add to ${placeOf(java.startFile)}: ${ipv4Line}`,
     );
   // The unit of `init --from` needs no pid file.
-  if (!java.isRunning)
-    for (const line of pidFileEdits(binDirBeside(loaded.configFile!)))
+  const edits = java.isRunning ? [] : pidFileEdits(binDirBeside(loaded.configFile!));
+  if (edits.length > 0 && readPid(pidFileIn(loaded.config.dataDir, java.env)) !== apache.pid)
+    for (const line of edits)
       problems.push(
         `${line} sets ZOOPIDFILE, and Corral does not run it: move the line to zkEnv.sh, with the path written out`,
       );
   return problems;
 }
+
+/** `plain` is the configuration of `corral server`, which has only the options of its own environment. */
+export function plainIpv6Notes(plain: LoadedConfig, java: Inspected): string[] {
+  if (!isIpv4Only(java.applied) || !mayOpenIpv6(plain)) return [];
+  return [
+    `corral server would accept IPv6 too, because it lacks -D${ipv4}=true of ${java.source}. ` +
+      `Add to the environment of corral server: ${ipv4Line}`,
+  ];
+}
+
+const isIpv4Only = (options: readonly JavaOption[]): boolean =>
+  propertiesOf(options).get(ipv4)?.toLowerCase() === 'true';
 
 const placeOf = (file: string | undefined): string =>
   file === undefined ? "the server's environment" : `${basename(file)} in ${dirname(file)}`;

@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { isSea } from 'node:sea';
 import { acceptsStopRequests, describeProcess, isWindows } from '@corral/server/platform';
 
@@ -24,6 +24,9 @@ interface LaunchOptions {
 const wordsMax = 10;
 /** Tolerance when comparing a process's start time with the mtime of its pid file. */
 const startMs = 5000;
+
+export const pidFileIn = (dataDir: string, env: LaunchOptions['env']): string =>
+  env['ZOOPIDFILE'] ?? join(dataDir, 'zookeeper_server.pid');
 
 export function launch([command, ...args]: readonly string[], { cwd, env, log, pidFile }: LaunchOptions): Launched {
   for (const file of [log, pidFile]) mkdirSync(dirname(file), { recursive: true });

@@ -3,7 +3,7 @@
 
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfigError, dataDirHolder, loadConfig } from '@corral/server';
 import type { Config, LoadedConfig } from '@corral/server';
@@ -14,7 +14,7 @@ import { reviewStartup } from '../../installation/review.ts';
 import type { Context } from '../../lib/context.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { version } from '../../lib/version.ts';
-import { isServer, launch, readPid, removePid } from './background.ts';
+import { isServer, launch, pidFileIn, readPid, removePid } from './background.ts';
 import { askSrvr, portOf } from '../../admin-client/local-server.ts';
 import { shellQuote } from '../../lib/shell-quote.ts';
 
@@ -101,7 +101,7 @@ const logFileOf = ({ dataDir }: Config, { cwd, context }: Service): string =>
   resolve(cwd, context.env['ZOO_LOG_DIR'] ?? dataDir, `corral-server-${hostname()}.out`);
 
 const pidFileOf = ({ dataDir }: Config, { cwd, context }: Service): string =>
-  context.env['ZOOPIDFILE'] ?? join(resolve(cwd, dataDir), 'zookeeper_server.pid');
+  pidFileIn(resolve(cwd, dataDir), context.env);
 
 /** The process that holds the data directory: 'unnamed' if its pid is unknown, null if there is none. */
 type Running = { readonly pid: number; readonly isApache?: true } | 'unnamed' | null;
