@@ -31,7 +31,7 @@ const isProduct = (file: string): boolean =>
 export class Workspace {
   readonly #dir: string;
   readonly #release: string;
-  /** What the release published, from its record. */
+  /** The published names of the release, from its record. */
   readonly #exports: { entry: string; name: string }[];
   readonly #pruned = new Map<string, Pruned | undefined>();
 
