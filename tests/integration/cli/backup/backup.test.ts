@@ -9,6 +9,7 @@ import { Scene, failing, moment } from '../backups.ts';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
 import { prune } from '../../../../packages/cli/src/commands/backup/prune.ts';
+import { tempDir } from '../../../harness/fixtures.ts';
 import { eventually, until } from '../../../harness/wait.ts';
 
 describe('a restore', () => {
@@ -346,5 +347,27 @@ describe('retention', () => {
     expect((await scene.backup('verify')).code).toBe(0);
     expect((await scene.backup('prune', '--keep', '1s')).out).toBe(`removed ${old}\n`);
     expect(files.map((name) => existsSync(join(scene.location, name)))).toEqual([false, true, true, true]);
+  });
+});
+
+describe('after a signal', () => {
+  it('a directory still takes what is downloaded, and lets an unfinished upload be removed', async () => {
+    const store = await openStore(tempDir(), {}, { signal: AbortSignal.abort() });
+    await store.put('chain-a/part', Uint8Array.of(1));
+    expect(await store.get('chain-a/part')).toHaveLength(1);
+    await store.remove('chain-a/part');
+    expect(await store.list()).toEqual([]);
+  });
+
+  it('a run does not begin to prune', async () => {
+    const scene = await Scene.begin();
+    await scene.ship();
+    await scene.set('a');
+    await scene.newChain();
+    const stop = new AbortController();
+    const args = ['backup', 'run', scene.location, '--admin', scene.admin, '--keep', '1ms'];
+    const ran = await scene.corral(args, { interrupted: stop.signal, onOut: () => stop.abort() });
+    expect(ran).toMatchObject(failing(1, 'interrupted'));
+    expect(await scene.rows()).toHaveLength(2);
   });
 });

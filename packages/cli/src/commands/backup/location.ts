@@ -16,5 +16,5 @@ export async function openStore(
   if (location.includes('://')) throw new UsageError('the backup location must be a directory or s3://bucket/prefix');
   if (create) await makeDirectory(location);
   if (!(await stat(location)).isDirectory()) throw new UsageError(`${location} is not a directory`);
-  return directoryStore(location, signal);
+  return directoryStore(location);
 }

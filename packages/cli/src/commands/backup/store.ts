@@ -9,6 +9,8 @@ import { hasCode } from '../../lib/exit-codes.ts';
 /** The object store that holds a backup: a directory or S3. Keys have the form `chain-…/name`. */
 export interface Store {
   list(): Promise<string[]>;
+  /** The stored size of an object in the last listing, if that has sizes. */
+  listedBytes?(key: string): number | undefined;
   /** Undefined if the object does not exist. Throws Damaged if it exceeds `objectBytesMax`. */
   get(key: string): Promise<Uint8Array | undefined>;
   /** Writes an object atomically and durably. */
@@ -29,7 +31,7 @@ export const partialPrefix = '.partial-';
 /** Size limit of an object, compressed or not. Only a huge transaction makes one exceed a few megabytes. */
 export const objectBytesMax = 128 << 20;
 
-export const directoryStore = (root: string, interrupted?: AbortSignal): Store => ({
+export const directoryStore = (root: string): Store => ({
   async list() {
     const keys: string[] = [];
     for (const directory of await readdir(root, { withFileTypes: true })) {
@@ -40,7 +42,6 @@ export const directoryStore = (root: string, interrupted?: AbortSignal): Store =
     return keys;
   },
   async get(key) {
-    interrupted?.throwIfAborted();
     const found = await stat(join(root, key)).catch(unless('ENOENT'));
     if (found === undefined) return undefined;
     if (!found.isFile() || found.size > objectBytesMax)
@@ -48,12 +49,10 @@ export const directoryStore = (root: string, interrupted?: AbortSignal): Store =
     return readFile(join(root, key)).catch(unless('ENOENT'));
   },
   async put(key, bytes) {
-    interrupted?.throwIfAborted();
     await makeDirectory(dirname(join(root, key)));
     await writePrivately(join(root, key), [bytes]);
   },
   async remove(key) {
-    interrupted?.throwIfAborted();
     await rm(join(root, key), { force: true });
     await rmdir(dirname(join(root, key))).catch(unless('ENOTEMPTY', 'ENOENT'));
   },

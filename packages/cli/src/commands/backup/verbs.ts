@@ -76,6 +76,7 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
       });
     }
     if (keep !== undefined && performance.now() - prunedAt >= pruneEveryMs) {
+      signal.throwIfAborted();
       prunedAt = performance.now();
       const pruning = removeOld(store, keep).then((ids) => ids.forEach((id) => notify(`removed ${id}`)));
       // A failed prune must not stop a continuous backup.
