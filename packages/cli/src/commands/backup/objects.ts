@@ -109,7 +109,11 @@ export async function putManifest(store: Store, id: string, manifest: Manifest):
 
 /** Reads an object, verifies its hash and decompresses it. Throws Damaged. */
 export async function getChecked(store: Store, key: string): Promise<Uint8Array> {
-  const bytes = await store.get(key);
+  return unpack(key, await store.get(key));
+}
+
+/** Like `getChecked`, for the result of `Store.get`. */
+export async function unpack(key: string, bytes: Uint8Array | undefined): Promise<Uint8Array> {
   if (bytes === undefined) throw new Damaged(`the backup file ${key} is missing`);
   if (hashOf(bytes) !== key.split('.').at(-2))
     throw new Damaged(`the backup file ${key} is corrupt: its content does not have the hash in its name`);

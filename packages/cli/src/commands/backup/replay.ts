@@ -5,7 +5,7 @@ import type { LogRecord, RestoredState, TxnHeader } from '@corral/core';
 import { ProtocolError, formatZxid } from '@corral/protocol';
 import { replayState } from '@corral/server/history';
 import type { Chain } from './catalog.ts';
-import { getChecked, positionOf, positionText, recordsIn } from './objects.ts';
+import { positionOf, positionText, recordsIn, unpack } from './objects.ts';
 import type { Segment } from './objects.ts';
 import { txnOf } from './source.ts';
 import { Damaged } from './store.ts';
@@ -24,15 +24,16 @@ const smallBytes = 1 << 20;
 
 /** Yields the objects in order. A failed read-ahead throws only when its object is reached. */
 export async function* contentsOf({ store, onObject }: Reading, keys: readonly string[]) {
-  let areSmall = false;
+  const isSmall = (key: string): boolean => (store.listedBytes?.(key) ?? Infinity) <= smallBytes;
   for (let at = 0; at < keys.length;) {
-    const batch = keys.slice(at, at + (areSmall ? readAhead.small : readAhead.large));
-    areSmall = true;
-    for (const [index, result] of (await Promise.allSettled(batch.map((key) => getChecked(store, key)))).entries()) {
+    const next = keys.slice(at, at + readAhead.small);
+    const batch = next.every(isSmall) ? next : next.slice(0, readAhead.large);
+    for (const [index, result] of (await Promise.allSettled(batch.map((key) => store.get(key)))).entries()) {
       if (result.status === 'rejected') throw result.reason;
+      // One at a time, because a small object can unpack to megabytes.
+      const bytes = await unpack(batch[index], result.value);
       onObject?.();
-      if (result.value.length > smallBytes) areSmall = false;
-      yield { index: at + index, key: batch[index], bytes: result.value };
+      yield { index: at + index, key: batch[index], bytes };
     }
     at += batch.length;
   }

@@ -155,3 +155,8 @@ it.each([
   });
   expect(computed.url.href).toBe(url);
 });
+
+it('knows the sizes of the listed objects', async () => {
+  const { store } = await bucket([page('a', '<Contents><Key>p/b</Key><Size>7</Size></Contents>')]);
+  expect((await store.list()).map((key) => store.listedBytes?.(key))).toEqual([undefined, 7]);
+});

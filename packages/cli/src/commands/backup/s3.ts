@@ -22,6 +22,7 @@ const operationMsMax = 300_000;
 const keysMax = 2_000_000;
 
 type Operation<T> = (client: S3Client, options: { readonly abortSignal: AbortSignal }) => Promise<T>;
+type Sizes = Map<string, number | undefined>;
 type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonly httpStatusCode?: number } };
 
 /** Throws UsageError for an invalid URL. Messages never quote the URL, which may hold a secret. */
@@ -44,8 +45,13 @@ export function s3Store(location: string, env: Context['env'], interrupted?: Abo
       throw explained((abortSignal.aborted ? abortSignal.reason : error) as SdkError, Bucket, prefix + key);
     }
   };
+  let sizes: Sizes = new Map();
   return {
-    list: () => send('', listing(Bucket, prefix)),
+    async list() {
+      sizes = await send('', listing(Bucket, prefix));
+      return [...sizes.keys()];
+    },
+    listedBytes: (key) => sizes.get(key),
     get: (key) =>
       send(key, async (client, options) => {
         const object = await client
@@ -117,17 +123,19 @@ async function authenticate(client: S3Client, signal: AbortSignal): Promise<void
 }
 
 const listing =
-  (Bucket: string, prefix: string): Operation<string[]> =>
+  (Bucket: string, prefix: string): Operation<Sizes> =>
   async (client, options) => {
-    const keys: string[] = [];
+    const sizes: Sizes = new Map();
+    let listed = 0;
     for (let token: string | undefined; ;) {
       const command = new ListObjectsV2Command({ Bucket, Prefix: prefix + chainPrefix, ContinuationToken: token });
       const page = await client.send(command, options).catch(unlessMissing);
       if (page === undefined) throw noBucket(Bucket);
-      for (const { Key } of page.Contents ?? []) if (Key !== undefined) keys.push(Key.slice(prefix.length));
-      if (keys.length >= keysMax)
+      for (const { Key, Size } of page.Contents ?? []) if (Key !== undefined) sizes.set(Key.slice(prefix.length), Size);
+      listed += page.Contents?.length ?? 0;
+      if (listed >= keysMax)
         throw new Damaged(`there are more than ${keysMax} objects in the S3 location: delete old backups`);
-      if (page.IsTruncated !== true) return keys;
+      if (page.IsTruncated !== true) return sizes;
       if ([undefined, '', token].includes(page.NextContinuationToken))
         throw new Error('the S3 object listing is truncated and has no new continuation token');
       token = page.NextContinuationToken;
