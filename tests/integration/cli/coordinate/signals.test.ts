@@ -8,6 +8,7 @@ import { constants } from 'node:os';
 import { connect } from '@corral/client';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
+import { tempDir } from '../../../harness/fixtures.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 import { sampled } from '../../../harness/tier.ts';
@@ -225,4 +226,16 @@ describe('waiting for a lock', () => {
     for (const one of held) await one.release();
     await term.resign();
   });
+});
+
+it('edit keeps the draft of a terminated editor, and does not write it', async () => {
+  await corral(['create', '/sig', 'before']);
+  const VISUAL = `exec sh -c 'trap "exit 0" TERM; printf draft > $0; echo $0; ${forever}'`;
+  const running = start(['edit', '/sig'], { VISUAL, TMPDIR: tempDir() });
+  const file = await until(() => /^(.+)\n/.exec(running.out())?.[1]);
+  running.process.kill('SIGTERM');
+  expect(await running.ended).toBe(1);
+  expect(running.err()).toContain(`your text is in ${file}`);
+  expect(readFileSync(file, 'utf8')).toBe('draft');
+  expect((await corral(['get', '/sig'])).out).toBe('before');
 });

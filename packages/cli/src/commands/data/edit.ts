@@ -33,15 +33,36 @@ async function edit({ client, call }: Task, path: string, context: Context): Pro
   const editor = [context.env['VISUAL'], context.env['EDITOR'], defaultEditor()].find(
     (name) => name !== undefined && name !== '',
   )!;
-  const code = await runScript(editor, [file], { env: context.env });
+  const { code, signal } = await runEditor(editor, file, context);
   if (code !== 0) {
     await rm(directory, { recursive: true });
     throw new UsageError(`${editor} exited with ${code}; nothing was written`);
   }
   const changed = await readFile(file);
   if (changed.equals(data)) context.stderr.write('nothing was changed\n');
+  else if (signal !== undefined) throw new Error(`${signal} arrived, so nothing was written; your text is in ${file}`);
   else await put(client, path, changed, stat.version, file, call, context);
   await rm(directory, { recursive: true });
+}
+
+/** SIGINT and SIGQUIT are not among them, because editors use those keys for their own commands. */
+const stopSignals = ['SIGTERM', 'SIGHUP'] as const;
+
+/** An editor that is told to stop may leave a draft in the file, and still exit with 0. */
+async function runEditor(
+  editor: string,
+  file: string,
+  { env }: Context,
+): Promise<{ code: number; signal: string | undefined }> {
+  let signal: string | undefined;
+  const note = (name: string): void => void (signal = name);
+  for (const name of stopSignals) process.on(name, note);
+  try {
+    const code = await runScript(editor, [file], { env });
+    return { code, signal };
+  } finally {
+    for (const name of stopSignals) process.off(name, note);
+  }
 }
 
 /** Node names are untrusted: replace special characters and limit the length. */
