@@ -37,9 +37,6 @@ export interface Task {
   readonly withoutChroot?: <T>(work: (task: Task) => Promise<T>) => Promise<T>;
 }
 
-/** The same task for requests that a signal must not cancel. */
-export const uninterrupted = (task: Task): Task => ({ ...task, call: { ...task.call, signal: undefined } });
-
 export async function clientOptions(target: Target): Promise<ClientOptions> {
   const tls = target.tls === undefined ? {} : { tls: target.tls };
   const sasl = (target.sasl ?? target.kerberos) && (await import('./sasl.ts')).saslOption(target);

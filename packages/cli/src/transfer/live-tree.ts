@@ -6,7 +6,6 @@ import { errorCodes, isOpenAcl, openAcl, systemPaths } from '@corral/protocol';
 import type { OpName } from '@corral/protocol';
 import { unreadable } from '@corral/server/history';
 import type { ErrorCode, LiveTree, NodeState } from '@corral/server/history';
-import { uninterrupted } from '../connection/with-client.ts';
 import type { Task } from '../connection/with-client.ts';
 import { hasCode } from '../lib/exit-codes.ts';
 import { checkNodeCount } from '../nodes/capacity.ts';
@@ -44,7 +43,7 @@ export function liveTree(task: Task): LiveTree {
       return stateOf(stat, null, wireAcl(acl), stat.aversion);
     });
   const send: LiveTree['send'] = (op, path, body) => sendEncoded(task, op, path, body).catch(codeOf);
-  if (!sizeProbes.has(client)) sizeProbes.set(client, sizeProbe(uninterrupted(task)));
+  if (!sizeProbes.has(client)) sizeProbes.set(client, sizeProbe(task));
   return {
     fullPath: (path) => client.fullPath(path),
     sync() {

@@ -2,7 +2,6 @@
 
 import { HistoryError, applyPlan, collisionText, listText } from '@corral/server/history';
 import type { Checked, Outcome } from '@corral/server/history';
-import { uninterrupted } from '../connection/with-client.ts';
 import type { Task } from '../connection/with-client.ts';
 import type { Context } from '../lib/context.ts';
 import { CodedError } from '../lib/exit-codes.ts';
@@ -34,7 +33,6 @@ export async function writePlan(
   options: WriteOptions = {},
 ): Promise<Outcome> {
   const { resume = 'repeat the command', shown = (path: string): string => path } = options;
-  task.call.signal?.throwIfAborted();
   // Only a chroot can be missing.
   if (checked.plan.steps.some(({ op, path }) => op === 'create' && path === '/'))
     await task.withoutChroot!(({ client, call }) => createParents(client, task.client.fullPath('/'), call));
@@ -52,8 +50,7 @@ export async function writePlan(
 
 async function withProgress(task: Task, schedule: Checked, context: Context, resume: string): Promise<Outcome> {
   const [{ stderr }, { plan }] = [context, schedule];
-  // The writer stops by itself after a signal, because it may have to open a parent that it has closed.
-  const tree = { ...liveTree(uninterrupted(task)), interrupted: () => context.interrupted() };
+  const tree = { ...liveTree(task), interrupted: () => context.interrupted() };
   let [done, total, reportedAt] = [0, 0, Date.now()];
   let bar = progress(context, 'transactions');
   const state = (): string => `${done} of ${counted(total, 'transaction')}`;
@@ -68,7 +65,7 @@ async function withProgress(task: Task, schedule: Checked, context: Context, res
     stderr.write(line(state()));
   };
   try {
-    return await applyPlan(tree, plan, { schedule, onProgress, signal: task.call.signal }).finally(() => bar.end());
+    return await applyPlan(tree, plan, { schedule, onProgress }).finally(() => bar.end());
   } catch (error) {
     if (total > 1 || done > 0) stderr.write(line(`corral: stopped after ${state()}; to resume, ${resume}`));
     throw error;

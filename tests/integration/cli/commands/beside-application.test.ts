@@ -69,6 +69,13 @@ it('rm -r succeeds if the emptied top vanishes, as a container does', async () =
   expect((await corral(['rm', '-r', '-y', '/app'])).code).toBe(5);
 });
 
+it('rm -r fails if another client deletes its only node first', async () => {
+  const { server, zk, corral } = await scene();
+  await zk.create('/job', '');
+  server.faults.inject({ op: 'delete', path: '/job', do: () => zk.delete('/job') });
+  expect((await corral(['rm', '-r', '/job'])).code).toBe(5);
+});
+
 it('sync --watch covers a burst with one pass, and a change during a pass with another', async () => {
   const { server, zk, start } = await scene();
   await zk.create('/app', '');
@@ -86,15 +93,45 @@ it('sync --watch covers a burst with one pass, and a change during a pass with a
 });
 
 it.each([
-  ['reads', { op: 'get', path: '/app/0' }, 0],
-  ['writes', { op: 'create', path: '/copy/1' }, 1],
-] as const)('sync --watch stops at a signal while it %s', async (_, request, code) => {
+  ['reads', { op: 'get', path: '/app/0' }],
+  ['writes', { op: 'create', path: '/copy/1' }],
+] as const)('sync --watch finishes its pass after a signal while it %s', async (_, request) => {
   const { server, zk, start } = await scene();
   for (let i = 0; i < 4; i++) await zk.create(`/app/${i}`, new Uint8Array(600_000), { parents: 'persistent' });
   const { ended, stop } = start('sync', '/app', '/copy', '--watch', '-y');
   server.faults.inject({ ...request, do: stop });
-  expect((await ended).code).toBe(code);
-  expect(await zk.exists('/copy/3')).toBeNull();
+  expect((await ended).code).toBe(0);
+  expect(await zk.exists('/copy/3')).not.toBeNull();
+});
+
+it('sync --watch copies the change that it has just logged when a signal arrives', async () => {
+  const { zk, start } = await scene();
+  await zk.create('/app', '');
+  const { printed, ended, stop } = start('sync', '/app', '/copy', '--watch', '-y');
+  await until(() => printed.includes('1 change\n'));
+  await zk.create('/app/last', '');
+  await until(() => printed.includes('created /app/last\n'));
+  stop();
+  expect((await ended).code).toBe(0);
+  expect(await zk.exists('/copy/last')).not.toBeNull();
+});
+
+it('sync --watch starts no other pass after a signal, and fails if one was due', async () => {
+  const { server, zk, start } = await scene();
+  await zk.create('/app', '');
+  const { printed, ended, stop } = start('sync', '/app', '/copy', '--watch', '-y');
+  await until(() => printed.includes('1 change\n'));
+  const changeAndStop = async (): Promise<void> => {
+    await zk.create('/app/late', '');
+    await until(() => printed.includes('created /app/late\n'));
+    stop();
+  };
+  server.faults.inject({ op: 'create', path: '/copy/*', do: changeAndStop });
+  await zk.create('/app/first', '');
+  const { code, err } = await ended;
+  expect(code).toBe(1);
+  expect(err).toContain('may lack the last changes');
+  expect((await zk.children('/copy')).children).toEqual(['first']);
 });
 
 it('watch --exec runs nothing for the events that wait when a signal arrives', async () => {

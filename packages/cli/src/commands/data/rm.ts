@@ -42,7 +42,7 @@ export function registerRm(program: Command, context: Context): void {
           // Other clients may delete nodes meanwhile, and the server deletes a container once it is empty.
           await inWindows(below, (one) => ifExists(client.delete(one, call)));
           const last = client.delete(path, { version, ...call });
-          await (flags.recursive === true ? ifExists(last) : last);
+          await (below.length > 0 ? ifExists(last) : last);
         } catch (error) {
           if (below.length > 0)
             warn(context, `the delete is unfinished: up to ${below.length} nodes below ${path} are gone`);

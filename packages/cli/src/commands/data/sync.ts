@@ -1,6 +1,5 @@
 import { ZkError } from '@corral/client';
 import type { StreamEvent } from '@corral/client';
-import { Interrupted } from '@corral/server/history';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
@@ -15,7 +14,7 @@ import { atTree, globalsAt, parseTreeSource, treeSourceHelp, readTreeSource } fr
 import type { TreeSource } from '../../transfer/tree-source.ts';
 import { printJson } from '../../lib/output.ts';
 import { pause } from '../../lib/time.ts';
-import { aborted, confirmed, counted, examples, line } from '../../lib/verb.ts';
+import { confirmed, counted, examples, line } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 
@@ -87,48 +86,60 @@ const settleMs = 200;
 /** Backoff between attempts during an outage. */
 const retryMs = 2000;
 
+const behind = (): Error =>
+  new Error('interrupted, and the target may lack the last changes: run corral sync without --watch to copy them');
+
 /** Logs and retries connection errors until interrupted, so that --watch survives an outage of either side. */
-async function withRetry(work: () => Promise<unknown>, signal: AbortSignal, context: Context): Promise<void> {
-  while (!signal.aborted) {
+async function withRetry(work: () => Promise<void>, signal: AbortSignal, context: Context): Promise<void> {
+  do {
     try {
-      await work();
-      return;
+      return await work();
     } catch (error) {
       if (!ZkError.is(error) || !error.retryable) throw error;
-      context.stderr.write(line(`${error.message}; trying again`));
+      if (!signal.aborted) context.stderr.write(line(`${error.message}; trying again`));
     }
     await pause(retryMs, signal);
-  }
+  } while (!signal.aborted);
+  throw behind();
 }
 
-/** Logs the events, and runs one pass for all that have arrived since the last one began. */
+/**
+ * Logs the events, and runs one pass for all that have arrived since the last one began. After a signal, the current
+ * pass is finished, so that the target is not left half written.
+ */
 async function passPerBurst(
   events: AsyncIterable<StreamEvent>,
   pass: () => Promise<void>,
   signal: AbortSignal,
   context: Context,
 ): Promise<void> {
-  let pending = new AbortController();
+  let unhandled = 0;
+  let wake = (): void => undefined;
   const ended = new AbortController();
   const listen = async (): Promise<void> => {
     for await (const { type, path } of events) {
       context.stderr.write(line(`${type} ${path}`));
-      pending.abort();
+      unhandled++;
+      wake();
     }
   };
   const end = (): void => {
     ended.abort();
-    pending.abort();
+    wake();
   };
   const listening = listen();
   listening.then(end, end);
-  for (;;) {
-    await aborted(pending.signal);
+  while (!signal.aborted && !ended.signal.aborted) {
+    if (unhandled === 0) {
+      await new Promise<void>((resolve) => (wake = resolve));
+      continue;
+    }
     await pause(settleMs, signal);
-    if (ended.signal.aborted) return await listening;
-    pending = new AbortController();
+    unhandled = 0;
     await withRetry(pass, signal, context);
   }
+  await listening;
+  if (unhandled > 0) throw behind();
 }
 
 /** Each pass is a full comparison, so changes made during a disconnect are not missed. */
@@ -137,16 +148,12 @@ async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: Glo
   const question = `Make ${target.path} follow ${source.path}, deletions included`;
   if (!(await confirmed(context, globalsAt(target, globals), question))) return;
   const signal = context.interrupted();
-  const pass = (): Promise<void> => once(source, target, flags, { ...globals, yes: true, signal }, context);
-  try {
-    await atTree(source, globals, 'until interrupted', async ({ client }) => {
-      const events = client.watch(source.path, { recursive: true, signal });
-      await events.ready;
-      await pass();
-      await passPerBurst(events, pass, signal, context);
-    });
-  } catch (error) {
-    // A signal is the normal end, unless it leaves a pass half written.
-    if (!signal.aborted || error instanceof Interrupted) throw error;
-  }
+  const pass = (): Promise<void> => once(source, target, flags, { ...globals, yes: true }, context);
+  await atTree(source, globals, 'until interrupted', async ({ client }) => {
+    const events = client.watch(source.path, { recursive: true, signal });
+    await events.ready;
+    if (signal.aborted) throw behind();
+    await pass();
+    await passPerBurst(events, pass, signal, context);
+  });
 }

@@ -23,8 +23,6 @@ export interface ApplyOptions {
   readonly operationsMax?: number | undefined;
   /** Called with numbers of transactions, first before any is sent. */
   readonly onProgress?: (done: number, total: number) => void;
-  /** Stops the run before its next transaction. Without it, only a run that closes a parent listens to the tree's. */
-  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Outcome {
@@ -37,7 +35,7 @@ export interface Outcome {
   readonly changed: readonly Change[];
 }
 
-/** The user has stopped a run. */
+/** The user has stopped a run that had closed a parent. */
 export class Interrupted extends Error {}
 
 /** Attempts in a row that may fail without shortening the plan. */
@@ -69,12 +67,10 @@ class Run {
   readonly #tree: LiveTree;
   readonly #options: ApplyOptions;
   #keyed: KeyedSession | undefined;
-  #signal: AbortSignal | undefined;
 
   constructor(tree: LiveTree, plan: Plan, options: ApplyOptions) {
     this.#tree = { ...tree, send: (...request) => (this.#keyed ?? tree).send(...request) };
     this.#options = options;
-    this.#signal = options.signal;
     this.ledger = new Ledger(plan);
   }
 
@@ -85,10 +81,10 @@ class Run {
     const packing = { ...schedule.packing, operationsMax };
     const total = this.transactions + (await costOf(operations, packing)).transactions;
     if (rights.key !== undefined) this.#keyed ??= await this.#tree.withKey(rights.key);
-    if (closed.size > 0) this.#signal ??= this.#tree.interrupted?.();
+    const signal = closed.size > 0 ? this.#tree.interrupted?.() : undefined;
     onProgress?.(this.transactions, total);
     for (const window of windowsOf(piecesOf(await batchesOf(operations, packing), packing))) {
-      if (this.#signal?.aborted === true) await this.#interrupt(schedule);
+      if (signal?.aborted === true) await this.#interrupt(schedule);
       const refusal = await this.#sendWindow(window, closed).finally(() => onProgress?.(this.transactions, total));
       if (refusal !== undefined) return refusal;
       const numbers = numbersIn(window[0]);
