@@ -25,7 +25,7 @@ import * as reads from '../operations/reads.ts';
 import type { WatchOption } from '../operations/reads.ts';
 import type { CreateOptions, VersionOptions } from '../operations/requests.ts';
 import { text } from '../data/codec.ts';
-import { toStat, toWireAcl, toWireVersion, copyOf } from '../data/results.ts';
+import { copyOf, toStat, toWireAcl, toWireVersion, withAclCopies } from '../data/results.ts';
 import type { Acl, AclName, AclResult, Children, Created, Data, DataInput, Identity, Stat } from '../data/results.ts';
 import type { Root } from '../data/chroot.ts';
 import type { ClientState } from '../session/session-events.ts';
@@ -365,7 +365,7 @@ export class Client implements AsyncDisposable {
     options: CreateOptions & ParentOptions & CallOptions & { readonly protected?: boolean | undefined } = {},
   ): Promise<Created> {
     const make = options.protected === true ? createProtected : createNode;
-    return await make(this.#view, path, copyOf(data), this.#limited('create', options));
+    return await make(this.#view, path, copyOf(data), withAclCopies(this.#limited('create', options)));
   }
 
   /**
@@ -379,12 +379,12 @@ export class Client implements AsyncDisposable {
 
   /** Sets the data of a node, and creates the node if it does not exist. The last write wins. */
   async put(path: string, data: DataInput, options: PutOptions = {}): Promise<Stat> {
-    return await putData(this.#view, path, copyOf(data), this.#repeated(this.#limited('put', options)));
+    return await putData(this.#view, path, copyOf(data), this.#repeated(withAclCopies(this.#limited('put', options))));
   }
 
   /** Creates a node and its missing ancestors. Does nothing when the node exists. */
   async ensurePath(path: string, options: EnsurePathOptions = {}): Promise<void> {
-    await ensurePath(this.#view, path, this.#limited('ensurePath', options));
+    await ensurePath(this.#view, path, withAclCopies(this.#limited('ensurePath', options)));
   }
 
   /**

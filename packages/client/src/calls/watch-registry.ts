@@ -41,7 +41,7 @@ export interface Watcher {
    * restoring it.
    */
   armed: boolean;
-  /** Called when a one-shot watch has fired. */
+  /** Detaches the watcher from its signal. Called when it is removed, or has fired as a one-shot watch. */
   release: (() => void) | null;
 }
 

@@ -254,7 +254,7 @@ export class Connection {
       case 'session':
         return this.#listeners.session(effect.old, effect.new);
       case 'fire':
-        effect.watcher.release?.();
+        if (!effect.watcher.kind.startsWith('persistent')) effect.watcher.release?.();
         return this.#fire(effect.watcher, effect.event);
       default:
         return unreachable(effect);

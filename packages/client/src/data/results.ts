@@ -131,6 +131,15 @@ export function toBytes(data: DataInput): Uint8Array | null {
 /** For data that is used after an `await`, when the caller may have reused its buffer. */
 export const copyOf = (data: DataInput): DataInput => (isBytes(data) ? new Uint8Array(data) : data);
 
+type AclOptions = Partial<Record<'acl' | 'parentsAcl', AclName | readonly Acl[] | undefined>>;
+
+/** The same for the lists among the options of a create. */
+export function withAclCopies<O extends AclOptions>(options: O): O {
+  const { acl, parentsAcl } = options;
+  if (typeof acl !== 'object' && typeof parentsAcl !== 'object') return options;
+  return { ...options, acl: acl?.slice(), parentsAcl: parentsAcl?.slice() };
+}
+
 export const toText = (data: Uint8Array): string => decodeText(data, 0, data.length);
 
 export function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {

@@ -4,7 +4,7 @@
 import type { CallOptions } from '../connection/call-options.ts';
 import type { Acl, AclName, Data, DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
-import { isAmbiguousLoss } from './ambiguous-write.ts';
+import { isAmbiguousLoss, stillAmbiguous } from './ambiguous-write.ts';
 import { createNode } from './create.ts';
 import type { ParentOptions } from './create.ts';
 import { deleteNode, setData } from './idempotent.ts';
@@ -43,19 +43,21 @@ const inFlightMax = 100;
 
 export async function putData(view: View, path: string, data: DataInput, options: PutOptions): Promise<Stat> {
   const limit = sharedTimeout(options, view.clock);
+  let lossError: ZkError | null = null;
+  const failure = (error: unknown): unknown => (lossError === null ? error : stillAmbiguous(error, lossError));
   for (;;) {
     try {
       return await setData(view, path, data, limit());
     } catch (error) {
-      if (!ZkError.is(error, 'NoNode')) throw error;
+      if (!ZkError.is(error, 'NoNode')) throw failure(error);
     }
     try {
       const { acl = 'open' } = options;
       return (await createNode(view, path, data, { ...limit(), acl })).stat;
     } catch (error) {
       // If another client or our unanswered create has made the node, loop and set its data.
-      const isDone = options.idempotent === true && isAmbiguousLoss(error);
-      if (!isDone && !ZkError.is(error, 'NodeExists')) throw error;
+      if (options.idempotent === true && isAmbiguousLoss(error)) lossError = error;
+      else if (!ZkError.is(error, 'NodeExists')) throw failure(error);
     }
   }
 }
