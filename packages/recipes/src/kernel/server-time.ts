@@ -7,10 +7,13 @@ import { retry } from './retry.ts';
 
 /** Maximum age of a server time estimate. It must be renewed because client and server clocks drift apart. */
 const freshMs = 60_000;
+/** A slower sample, as from an outage, would prolong later delays by too much. */
+const roundTripMsMax = 1000;
 
 interface Seen {
   readonly wall: number;
-  /** The client's clock when the reply with this mtime arrived. */
+  /** The client's clock before the write with this mtime, and after its reply. */
+  readonly before: number;
   readonly after: number;
 }
 
@@ -36,11 +39,20 @@ export class ServerTime {
     return wall + (this.#zk.clock.now() - after);
   }
 
+  /** An upper bound of the server time at the call. A delay that starts from it never ends early. */
+  async atMost(): Promise<number> {
+    const calledAt = this.#zk.clock.now();
+    if (this.#seen !== null && this.#seen.after - this.#seen.before > roundTripMsMax) this.#seen = null;
+    const { wall, before } = await this.#refresh();
+    return wall + Math.max(0, calledAt - before);
+  }
+
   async #refresh(): Promise<Seen> {
     const { clock } = this.#zk;
     if (this.#seen === null || clock.now() - this.#seen.after > freshMs) {
+      const before = clock.now();
       const wall = (await this.#stamp()).mtime.getTime();
-      this.#seen = { wall, after: clock.now() };
+      this.#seen = { wall, before, after: clock.now() };
     }
     return this.#seen;
   }

@@ -12,7 +12,8 @@ import { LazyAbortController } from '../kernel/lazy-abort.ts';
 import { protectedName } from '../kernel/names.ts';
 import { ownNode, repeatWhileOurs } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
-import { join } from '../kernel/paths.ts';
+import { join, parentOf } from '../kernel/paths.ts';
+import type { ServerTime } from '../kernel/server-time.ts';
 import { isAmbiguous, isTransient } from '../kernel/transient.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { decodeEnvelope, encodeEnvelope, itemBase, keyName, parseItem } from './item.ts';
@@ -26,8 +27,7 @@ export interface QueueContext extends HoldOptions, RetryOptions {
   readonly acl: AclName | readonly Acl[];
   readonly maxAttempts: number;
   readonly ackAfterAbort?: boolean | undefined;
-  /** Returns the current time by the servers' clock, in milliseconds since 1970. */
-  readonly now: () => Promise<number>;
+  readonly time: ServerTime;
 }
 
 interface StoredItem {
@@ -35,6 +35,8 @@ interface StoredItem {
   readonly name: string;
   readonly version: number;
   readonly envelope: Envelope;
+  /** True if someone has deleted the node of its key, which must not keep the item in the queue. */
+  readonly lacksKeyNode?: boolean;
 }
 
 /** The state of the item after its claim has ended. */
@@ -43,7 +45,7 @@ type Goal = 'removed' | 'returned';
 export class Claim {
   readonly context: QueueContext;
   /** The item after this delivery wrote to it. */
-  readonly item: StoredItem;
+  item: StoredItem;
   readonly path: string;
   readonly hold: Hold;
   /** Tells the handler to stop: when the claim ends, and before that when its consumer is canceled. */
@@ -99,24 +101,26 @@ export class Claim {
       const envelope = this.mayBeUnfinished ? { ...stored, attempts: stored.attempts - 1 } : stored;
       const isDelayed = delay > 0 && envelope.attempts < this.context.maxAttempts;
       const due = isDelayed ? (await this.#now()) + delay : 0;
+      // A delayed item gets a new name.
+      const goal = isDelayed ? 'removed' : 'returned';
       try {
-        await this.#commit((tx) => this.#putBack(tx, error === null ? envelope : { ...envelope, error }, due));
+        await this.#commit((tx) => this.#putBack(tx, error === null ? envelope : { ...envelope, error }, due), goal);
       } catch (thrown) {
         if (!ZkError.is(thrown, 'TooLarge')) throw thrown;
         // The item leaves no room for the error's text.
-        await this.#commit((tx) => this.#putBack(tx, { ...envelope, error: null }, due));
+        await this.#commit((tx) => this.#putBack(tx, { ...envelope, error: null }, due), goal);
       }
     });
   }
 
   /** Reads the server time, but waits no longer than the claim's session lasts. */
   async #now(): Promise<number> {
-    const { zk, now } = this.context;
+    const { zk, time } = this.context;
     const expired = new AbortController();
     const forget = zk.on('state', () => {
       if (zk.session?.id !== this.hold.session) expired.abort(new LostError(this.hold.path, 'session'));
     });
-    return await abortable(now(), expired.signal).finally(forget);
+    return await abortable(time.atMost(), expired.signal).finally(forget);
   }
 
   #putBack(tx: Multi, envelope: Envelope, due: number): Multi<unknown[]> {
@@ -161,7 +165,12 @@ export class Claim {
         await change(zk.multi()).delete(this.hold.path).commit({ pin: this.hold.session });
         return;
       } catch (error) {
-        if (isInDoubt && this.#proves(error, goal)) return;
+        if (isMissingKey(error, this.context)) {
+          this.item = { ...this.item, lacksKeyNode: true };
+          continue;
+        }
+        // The claim node remains if it was someone else who deleted the item.
+        if (isInDoubt && this.#proves(error, goal)) return this.drop();
         if (!isTransient(error) || zk.session?.id !== this.hold.session || zk.state === 'closed') throw error;
         isInDoubt ||= isAmbiguous(error);
         await backoff.after(error);
@@ -193,7 +202,13 @@ export async function claimItem(
   if (stored.attempts >= maxAttempts) {
     // Its last consumer has vanished, unless the claim still exists.
     if ((await zk.exists(join(layout.taken, name), { signal })) !== null) return null;
-    await moveToDeadLetters(zk.multi(), context, { dir, name, version, envelope: stored }).commit({ signal });
+    const item = { dir, name, version, envelope: stored };
+    try {
+      await moveToDeadLetters(zk.multi(), context, item).commit({ signal });
+    } catch (error) {
+      if (!isMissingKey(error, context)) throw error;
+      await moveToDeadLetters(zk.multi(), context, { ...item, lacksKeyNode: true }).commit({ signal });
+    }
     return null;
   }
   const envelope = { ...stored, attempts: stored.attempts + 1 };
@@ -229,13 +244,16 @@ async function createClaim(
   return found;
 }
 
+const isMissingKey = (error: unknown, { layout }: QueueContext): boolean =>
+  ZkError.is(error, 'NoNode') && error.path !== null && parentOf(error.path) === layout.keys;
+
 /** Adds operations that delete an item and its deduplication key. */
 function removeItem(
   tx: Multi,
   { layout }: QueueContext,
-  { dir, name, version, envelope }: StoredItem,
+  { dir, name, version, envelope, lacksKeyNode = false }: StoredItem,
 ): Multi<unknown[]> {
-  if (envelope.key !== null) tx.delete(join(layout.keys, keyName(envelope.key)));
+  if (envelope.key !== null && !lacksKeyNode) tx.delete(join(layout.keys, keyName(envelope.key)));
   return tx.delete(join(dir, name), { version });
 }
 

@@ -125,7 +125,7 @@ export class Consumer implements AsyncDisposable {
   }
 
   async #advance(): Promise<void> {
-    const now = await abortable(this.#context.now(), this.#waiter.signal);
+    const now = await abortable(this.#context.time.atLeast(), this.#waiter.signal);
     this.#backlog.advance(now);
     const { nextDue } = this.#backlog;
     if (nextDue !== undefined) this.#stopTimer = this.#waiter.notifyAfter(Math.ceil(nextDue - now));

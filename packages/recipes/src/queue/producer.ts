@@ -52,6 +52,8 @@ class Producer implements Disposable {
   readonly #id: string;
   /** Other requests for the receipt. No put is sent meanwhile, or its number could vouch for a lost one. */
   readonly #pauses = new Set<Promise<unknown>>();
+  /** The session in which the receipt was created. If it is missing then, its proof has been deleted with it. */
+  #createdIn: bigint | null = null;
   #running = 0;
   #last = 0;
   /** The receipt after the last put with a successful reply, and the later puts that may have been committed. */
@@ -84,7 +86,7 @@ class Producer implements Disposable {
   /** At a count quota, a consumer needs one node for its claim. The receipt can go while no put depends on it. */
   #makeRoom(): void {
     const receipt = this.#receipt(this.#zk, this.#layout);
-    if (receipt !== null) void this.#pauseFor(removeOwn(this.#zk, receipt));
+    if (receipt !== null) void this.#pauseFor(removeOwn(this.#zk, receipt).then(() => (this.#createdIn = null)));
   }
 
   async #commit(put: Put): Promise<void> {
@@ -103,6 +105,7 @@ class Producer implements Disposable {
         continue;
       }
       const number = ++this.#last;
+      const hadReceipt = this.#createdIn === receipt.session;
       const tx = zk.multi();
       fill(tx);
       this.#unconfirmed.add(number);
@@ -113,10 +116,16 @@ class Producer implements Disposable {
         if (ZkError.is(error) && !error.ambiguous) this.#unconfirmed.delete(number);
         if (wasNotApplied(error)) await backoff.after(error, signal);
         else if (ZkError.is(error, 'NoNode')) {
-          if (this.#pauses.size === 0) await this.#pauseFor(createNodes(put, receipt));
+          if (this.#pauses.size > 0) continue;
+          this.#createdIn = receipt.session;
+          await this.#pauseFor(createNodes(put, receipt));
         } else if (!ZkError.is(error, 'ConnectionLoss') || !error.ambiguous) throw error;
-        else if (this.#wasCommitted(number, await this.#pauseFor(readReceipt(put, receipt, error)), error)) return;
-        else wasLost = true;
+        else {
+          const found = await this.#pauseFor(readReceipt(put, receipt, error));
+          if (found === null && hadReceipt) throw error;
+          if (this.#wasCommitted(number, found, error)) return;
+          wasLost = true;
+        }
       }
     }
   }

@@ -177,7 +177,7 @@ export class Queue<T> {
     const inBackground = withoutTimeout(zk);
     const time = ServerTime.at(inBackground, this.#layout.producers, options);
     const { acl = 'open', maxAttempts = defaults.maxAttempts, onSuspend } = options;
-    this.#context = { zk: inBackground, layout: this.#layout, acl, maxAttempts, onSuspend, now: () => time.atLeast() };
+    this.#context = { zk: inBackground, layout: this.#layout, acl, maxAttempts, onSuspend, time };
   }
 
   /**
@@ -206,7 +206,7 @@ export class Queue<T> {
       encodeEnvelope({ attempts: 0, key, error: null, payload: this.#codec.encode(value) }),
     );
     checkItemSizes(this.#context, data, key);
-    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.atLeast(), signal)) + delay : 0);
+    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.atMost(), signal)) + delay : 0);
     const path = join(await this.#pickShard(data.length, signal), protectedName(this.#zk.clock.uuid(), base));
     const fill = (tx: Multi): void => {
       if (key !== null) tx.create(join(layout.keys, keyName(key)), '', { acl });
