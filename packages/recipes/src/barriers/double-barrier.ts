@@ -22,7 +22,7 @@ import { retry } from '../kernel/retry.ts';
 import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { inOrder } from '../kernel/sequence.ts';
 import { withOutageTimeout } from '../kernel/timeouts.ts';
-import { isAmbiguous, wasNotApplied } from '../kernel/transient.ts';
+import { isAmbiguous, isRace, wasNotApplied } from '../kernel/transient.ts';
 import type { LineOptions } from '../kernel/wait-queue.ts';
 import { Waiter, abortable } from '../kernel/waiter.ts';
 
@@ -192,20 +192,13 @@ export class DoubleBarrier {
     const { acl = 'open' } = this.#options;
     const tx = this.#zk.multi().check(this.path, round.version);
     tx.create(round.path, '', { acl }).create(round.members, '', { acl });
-    let isCurrent = true;
-    await this.#ignoring(
-      ['NodeExists', 'BadVersion', 'NoNode'],
-      async () => {
-        try {
-          await tx.commit({ signal });
-        } catch (error) {
-          if (!ZkError.is(error, 'NodeExists')) isCurrent = isAmbiguous(error);
-          throw error;
-        }
-      },
-      signal,
-    );
-    return isCurrent;
+    try {
+      await retry(this.#zk, () => tx.commit({ signal }), signal);
+      return true;
+    } catch (error) {
+      if (!isRace(error)) throw error;
+      return ZkError.is(error, 'NodeExists');
+    }
   }
 
   /** Waits until all parties have joined. Returns `surplus` if we are not among them, null if our session expired. */

@@ -12,6 +12,7 @@ import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
+import { warn } from '../kernel/report.ts';
 import { withRetries } from '../kernel/scopes.ts';
 import { timedOut, withOutageTimeout } from '../kernel/timeouts.ts';
 import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
@@ -139,14 +140,20 @@ export class Counter {
       if (change !== null) return change;
       await pause(this.#zk, this.#zk.clock.random() * racePauseMs * lost, signal);
     }
+    let committed: CounterChange | undefined;
     const insist = async (held: HeldLock): Promise<CounterChange> => {
       for (const backoff = new Backoff(this.#zk); ; await backoff.after(null, signal)) {
         const change = await this.#attempt(next, ambiguousWrites, held, signal);
-        if (change !== null && change !== 'locked') return change;
+        if (change !== null && change !== 'locked') return (committed = change);
       }
     };
     const mutex = lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl });
-    return await whileHeld(this.#zk, mutex, insist, { signal });
+    return await whileHeld(this.#zk, mutex, insist, { signal }).catch((error: unknown) => {
+      // A caller that got this error would add again.
+      if (committed === undefined) throw error;
+      warn(`cannot release ${mutex.path}`, error);
+      return committed;
+    });
   }
 
   /** Tries one compare-and-set. Returns null to retry, or `locked` if the retry must hold the counter's lock. */

@@ -105,4 +105,8 @@ export function stillAmbiguous(error: unknown, lossError: ZkError, signal: Abort
   return new Class(error.code, details);
 }
 
+/** A guard can fail before its holder gets the watch event of the loss. */
+export const asLoss = (error: unknown, { path }: { readonly path: string }): unknown =>
+  ZkError.is(error, 'NoNode') && error.path === path ? new LostError(path, 'deleted') : error;
+
 export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));

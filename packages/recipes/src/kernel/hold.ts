@@ -202,17 +202,33 @@ export class Hold implements AsyncDisposable {
     if (this.#state === 'released') return;
     this.#state = 'releasing';
     this.#over.abort(() => new LostError(this.path, 'released'));
-    await Promise.all(this.#paths.map((path) => this.#remove(this.#zk, { path, session: this.session })));
-    this.#state = 'released';
-    this.#end();
+    try {
+      await Promise.all(this.#paths.map((path) => this.#remove(this.#zk, { path, session: this.session })));
+      this.#state = 'released';
+    } finally {
+      this.#end();
+    }
   }
 
   /** Releases the lock or claim by running `commit`, a transaction that must delete the held ephemeral nodes. */
   async releaseWith(commit: () => Promise<unknown>): Promise<void> {
     this.throwIfLost();
     this.#state = 'releasing';
-    await commit();
+    try {
+      await commit();
+    } catch (error) {
+      this.#resume();
+      throw error;
+    }
     this.forget();
+  }
+
+  /** The hold goes on after a failed `releaseWith`, so it must notice a loss again. */
+  #resume(): void {
+    if (this.#over.isAborted) return;
+    this.#state = 'held';
+    this.#check();
+    for (const path of this.#paths) this.#touched(path);
   }
 
   /**
@@ -262,7 +278,6 @@ export class Hold implements AsyncDisposable {
   /** Starts releasing the held lock, permit or claim, without waiting for its nodes to be deleted. */
   abandon(): void {
     this.release().catch((error: unknown) => {
-      this.#end();
       if (!ZkError.is(error)) throw error;
     });
   }

@@ -69,11 +69,9 @@ export class HeldWrite extends Hold {
     const node = { dir, name, path, session, czxid: this.token };
     const replaced = this.releaseWith(() => this.#replace(path, data));
     await abortable(replaced, signal).catch((error: unknown) => {
-      // The downgrade may still commit after an abort. If it does, delete the read-lock node, which nobody holds.
-      replaced.then(
-        () => abandon(this.#zk, node),
-        () => undefined,
-      );
+      // The downgrade may commit after an abort, or before a refused retry. Nobody holds the read-lock node then.
+      const drop = (): void => abandon(this.#zk, node);
+      replaced.then(drop, drop);
       throw error;
     });
     const read = new Hold(this.#zk, node, this.#options);

@@ -4,7 +4,7 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, Created } from '@corral/client/core';
-import { LostError } from '../kernel/errors.ts';
+import { LostError, asLoss } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
 import type { Contender } from '../kernel/identity.ts';
@@ -132,8 +132,9 @@ export class Semaphore {
   async resize(permits: number, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('resize', options);
     checkCount('permits', permits);
-    await this.size({ signal });
-    await retry(this.#zk, () => this.#zk.set(this.path, String(permits), { signal }), signal);
+    const { acl = 'open' } = this.#options;
+    const made = { acl, parents: 'container', parentsAcl: acl, signal } as const;
+    await retry(this.#zk, () => this.#zk.put(this.path, String(permits), made), signal);
   }
 
   async #takeWhenFree(
@@ -164,7 +165,10 @@ export class Semaphore {
   /** True if enough permits are free. Watches the lease nodes and the root, which stores the total. */
   async #areFree(zk: Client, permits: number, waiter: Waiter): Promise<boolean> {
     const watched = { watch: waiter.notify, signal: waiter.signal };
-    const size = sizeFrom((await zk.get(this.path, watched)).data) ?? this.#options.permits;
+    const { data } = await zk.get(this.path, watched).catch((error: unknown) => {
+      throw asLoss(error, this);
+    });
+    const size = sizeFrom(data) ?? this.#options.permits;
     if (permits > size) throw new RangeError(`cannot acquire ${permits} permits of ${this.path}: its size is ${size}`);
     return (await this.#count(zk, watched)) + permits <= size;
   }
@@ -200,7 +204,7 @@ export class Semaphore {
           .map((created) => ownNode(this.#leases, nameOf(created.path), created.stat));
       } catch (error) {
         if (ZkError.is(error, 'SessionExpired')) throw new LostError(turn.path, 'session');
-        if (!isAmbiguous(error)) throw error;
+        if (!isAmbiguous(error)) throw asLoss(error, turn);
         try {
           signal.throwIfAborted();
           const found = await findAttempt(zk, this.#leases, id, signal);

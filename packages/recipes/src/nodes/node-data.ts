@@ -45,7 +45,9 @@ export class NodeData {
 
   /** Handles a permanent error of an attempt to write `data`. Throws it if there is no earlier data to go on with. */
   refused(data: DataInput, error: unknown): void {
-    if (this.#accepted === undefined || data === this.#accepted || !ZkError.is(error) || error.ambiguous) throw error;
+    if (this.#accepted === undefined || data === this.#accepted || !ZkError.is(error) || error.code === 'Aborted')
+      throw error;
+    if (error.ambiguous) this.forget();
     if (data !== this.#wanted) return;
     this.#wanted = this.#accepted;
     this.#refusal = error;

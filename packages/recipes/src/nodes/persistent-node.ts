@@ -141,11 +141,10 @@ export class PersistentNode<T = never> implements AsyncDisposable {
     const { signal } = waiter;
     try {
       if (!this.#isNamed) return await this.#name(signal);
-      const session = this.#zk.session?.id;
       const stat = await this.#zk.exists(this.#path, { signal, watch: waiter.notify });
       if (stat !== null && this.#isOurs(stat)) return await this.#keep(stat, signal);
       this.#data.forget();
-      if (stat === null) await this.#create(session, signal);
+      if (stat === null) await this.#create(signal);
       else if (this.#sessions.has(stat.ephemeralOwner) || this.#options.onConflict === 'takeOver') {
         await this.#replace(stat, signal);
       } else if (this.#options.onConflict === 'fail') {
@@ -181,9 +180,8 @@ export class PersistentNode<T = never> implements AsyncDisposable {
     return false;
   }
 
-  async #create(session: bigint | undefined, signal: AbortSignal): Promise<void> {
+  async #create(signal: AbortSignal): Promise<void> {
     const { acl = 'open' } = this.#options;
-    if (session !== undefined) this.#sessions.add(session);
     const options = { mode: 'ephemeral', acl, parents: 'container', parentsAcl: acl, signal } as const;
     await this.#write(async (data) => {
       const { stat } = await this.#zk.create(this.#path, data, options);
@@ -202,6 +200,8 @@ export class PersistentNode<T = never> implements AsyncDisposable {
 
   async #write(send: (data: DataInput) => Promise<unknown>): Promise<void> {
     const { wanted, written } = this.#data;
+    // Before the write, whose reply may be lost.
+    if (this.#zk.session !== null) this.#sessions.add(this.#zk.session.id);
     this.#data.forget();
     try {
       await send(wanted);

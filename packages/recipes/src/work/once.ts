@@ -5,7 +5,7 @@ import { ZkError, decodeData, json, kinds, onAbort, warnOnce } from '@corral/cli
 import type { Client, Codec, DataInput } from '@corral/client/core';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 import { copyOf } from '../kernel/data.ts';
-import { AmbiguousError } from '../kernel/errors.ts';
+import { AmbiguousError, asLoss } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
@@ -158,7 +158,7 @@ export class Once {
         warnOnce('once keeps its results without a ttl, because the server does not have extendedTypesEnabled=true');
         return await this.#store(result, held);
       }
-      if (!ZkError.is(error, 'NodeExists')) throw error;
+      if (!ZkError.is(error, 'NodeExists')) throw asLoss(error, held);
       // The stored result is that of our first attempt only if no other process has had the lock.
       if (!(await held.verify())) held.throwIfLost();
     }
@@ -175,7 +175,7 @@ export class Once {
     try {
       await retry(this.#zk, mark);
     } catch (error) {
-      if (isAmbiguous(error) || !ZkError.is(error, 'NodeExists')) throw error;
+      if (isAmbiguous(error) || !ZkError.is(error, 'NodeExists')) throw asLoss(error, held);
       const isOurs = (await this.#zk.getText(begun)) === id;
       if (!isOurs && !idempotent)
         throw new AmbiguousError(`${begun}: a process began this work and disappeared before it stored a result`);

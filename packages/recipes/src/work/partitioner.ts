@@ -89,7 +89,7 @@ export class Partitions {
     checkRecipe('partitions', { zk, path, options }, known, ['parts', 'id']);
     this.#zk = withoutTimeout(zk);
     this.path = path;
-    this.#options = renameOption(options, 'settleMs', 'settleDelay');
+    this.#options = { ...renameOption(options, 'settleMs', 'settleDelay'), parts: [...options.parts] };
   }
 
   /**
