@@ -203,7 +203,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^tests/',
-        pathNot: ['^tests/(integration|repository)/', '/api-pages', '^tests/simulation/.*\\.test\\.ts$'],
+        pathNot: ['^tests/(integration|interleaving|repository)/', '/api-pages', '^tests/simulation/.*\\.test\\.ts$'],
       },
       to: {
         path: '^(packages|bench|tools)/',

@@ -104,6 +104,7 @@ export const parts = {
     shared: true,
   },
   integration: { tier: 'ci', paths: ['tests/integration/', 'tests/fuzz/client/bad-input.', 'examples/'], shared: true },
+  interleaving: { tier: 'ci', paths: ['tests/interleaving/'], reads: ['tests/simulation/mutants/'] },
   'integration-calls': { tier: 'ci', paths: ['tests/integration/recipes/lifecycle/calls.'] },
   timing: {
     tier: 'ci',

@@ -1,4 +1,4 @@
-// A mutant: a temporary copy of the compiled simulator, with a known defect from a patch in packages/sim/mutants.
+// A mutant: a temporary copy of a compiled program, by default the simulator, with a known defect from a patch.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ import ts from 'typescript';
 import { messageOf } from '../../harness/errors.ts';
 import { program, root } from '../../harness/places.ts';
 
-const patches = join(root, 'packages/sim/mutants');
+const simulatorPatches = join(root, 'packages/sim/mutants');
 const compilerOptions = {
   target: ts.ScriptTarget.ES2023,
   module: ts.ModuleKind.ESNext,
@@ -19,7 +19,7 @@ const compilerOptions = {
 };
 
 /** Names of all mutants, as their files are called. */
-export const mutantNames = (): string[] =>
+export const mutantNames = (patches = simulatorPatches): string[] =>
   readdirSync(patches)
     .filter((file) => file.endsWith('.patch'))
     .map((file) => file.slice(0, -'.patch'.length))
@@ -45,14 +45,16 @@ export interface Mutant {
   readonly files: readonly string[];
 }
 
-export const patchOf = (name: string): string => join(patches, `${name}.patch`);
+export const patchOf = (name: string, patches = simulatorPatches): string => join(patches, `${name}.patch`);
 
-export function describeMutant(name: string): Mutant {
-  const text = readFileSync(patchOf(name), 'utf8');
+export const describeMutant = (name: string): Mutant => describePatch(patchOf(name));
+
+export function describePatch(file: string): Mutant {
+  const text = readFileSync(file, 'utf8');
   const field = (label: string): string => new RegExp(`^${label}: (.*)`, 'm').exec(text)?.[1] ?? '';
   const [area, meaning] = text.split(/: (.*)/);
   return {
-    name,
+    name: basename(file, '.patch'),
     area,
     meaning,
     seenIn: field('Seen in'),
@@ -77,9 +79,11 @@ type Change = readonly [file: string, text: string];
 export class MutantLab {
   readonly #directory = mkdtempSync(join(tmpdir(), 'corral-mutants-'));
   readonly #entry: string;
+  readonly #patches: string;
 
-  constructor(entry = program('tests/simulation/campaign/worker.ts')) {
+  constructor(entry = program('tests/simulation/campaign/worker.ts'), patches = simulatorPatches) {
     this.#entry = entry;
+    this.#patches = patches;
   }
 
   /**
@@ -91,12 +95,13 @@ export class MutantLab {
     const name = names.join('+');
     const directory = join(this.#directory, name);
     const sources = join(directory, 'sources');
-    const files = names.flatMap((one) => describeMutant(one).files);
+    const patches = names.map((one) => patchOf(one, this.#patches));
+    const files = patches.flatMap((patch) => describePatch(patch).files);
     for (const file of files) cpSync(join(root, file), join(sources, file));
     try {
       // Inside a repository, git would take the paths of the patch as relative to its root.
       const env = { ...process.env, GIT_CEILING_DIRECTORIES: directory };
-      for (const one of names) execFileSync('git', ['apply', patchOf(one)], { cwd: sources, env, stdio: 'pipe' });
+      for (const patch of patches) execFileSync('git', ['apply', patch], { cwd: sources, env, stdio: 'pipe' });
     } catch (error) {
       throw new Error(`${name}.patch does not apply to the sources: ${messageOf(error)}`, { cause: error });
     }

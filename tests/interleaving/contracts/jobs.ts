@@ -1,0 +1,90 @@
+// The contract of a queue: an accepted job stays until a worker has finished it, and is never delivered early.
+
+import type { Message } from '@corral/recipes';
+import { losses } from '../run/actor.ts';
+import type { Actor, Outcome } from '../run/actor.ts';
+import type { Run } from '../run/run.ts';
+import { Resource } from './resource.ts';
+
+interface Job {
+  readonly resource: Resource;
+  readonly deliveries: { readonly token: bigint; readonly at: number }[];
+  /** No delivery with a larger token may come before `until`. */
+  readonly delays: { readonly token: bigint; readonly until: number }[];
+  put: Outcome['is'];
+  /** Deliveries that may have used up an attempt. */
+  failures: number;
+  isFinished: boolean;
+}
+
+/** Servers round their time down. */
+const toleranceMs = 1;
+
+export class Jobs {
+  readonly #run: Run;
+  readonly #jobs = new Map<string, Job>();
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  async put(name: string, delay: number, put: () => Promise<Outcome>): Promise<void> {
+    const job: Job = {
+      resource: new Resource(this.#run),
+      deliveries: [],
+      delays: [{ token: 0n, until: this.#run.clock.now() + delay }],
+      put: 'ambiguous',
+      failures: 0,
+      isFinished: false,
+    };
+    this.#jobs.set(name, job);
+    job.put = (await put()).is;
+  }
+
+  /** Works on a job. The first attempt may fail, and every attempt gives up when its signal aborts. */
+  async work(actor: Actor, message: Message<string>): Promise<'finished' | 'failed' | 'canceled'> {
+    const run = this.#run;
+    const job = this.#jobs.get(message.value)!;
+    run.record.log(`${actor.name} gets ${message.value}, attempt ${message.attempts}`);
+    job.deliveries.push({ token: message.token, at: run.clock.now() });
+    if (!run.had(...losses, 'refused write')) {
+      run.check(message.attempts <= job.failures + 1, 'only a failure or a loss uses up an attempt');
+      run.check(!job.isFinished || run.had('abort'), 'a finished job is not delivered again');
+    }
+    if (!(await job.resource.use(actor, message))) return 'canceled';
+    if (job.failures === 0 && run.pick(true, false, false)) {
+      job.failures++;
+      return 'failed';
+    }
+    job.isFinished = true;
+    return 'finished';
+  }
+
+  /** Settles a message. If that resolves, the job must stay away for `delay`, which is infinite for `ack`. */
+  async settle({ value, token }: Message<string>, delay: number, settle: () => Promise<Outcome>): Promise<void> {
+    const until = this.#run.clock.now() + delay;
+    if ((await settle()).is !== 'done') return;
+    const { deliveries, delays } = this.#jobs.get(value)!;
+    // If the claim was deleted and the request lost, the next worker's removal of the item looks like our own.
+    const isOvertaken = this.#run.had('deleted path') && deliveries.some((next) => next.token > token);
+    if (!isOvertaken) delays.push({ token, until });
+  }
+
+  checkEnd(): void {
+    const run = this.#run;
+    for (const [name, { put, isFinished, deliveries, delays }] of this.#jobs) {
+      const copies = copiesOf(run, name);
+      run.check(copies <= 1, 'a job is stored once');
+      run.check(put !== 'refused' || copies + deliveries.length === 0, 'a refused job does not exist');
+      run.check(put !== 'done' || isFinished || copies > 0 || !run.hasAllData, 'no job is lost');
+      for (const { token, until } of delays) {
+        const isEarly = deliveries.some((next) => next.token > token && next.at < until - toleranceMs);
+        run.check(!isEarly, until === Infinity ? 'an acknowledged job is gone' : 'no job is delivered early');
+      }
+    }
+  }
+}
+
+/** Counts the items and dead letters with this payload. */
+export const copiesOf = (run: Run, name: string, prefix = '/r/'): number =>
+  run.nodes(prefix).filter(({ data }) => data?.endsWith(`\n${name}`)).length;

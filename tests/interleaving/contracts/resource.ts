@@ -1,0 +1,86 @@
+// The contract of everything that is held: locks, permits, terms, leases, partitions and a queue's items.
+
+import type { Multi } from '@corral/client';
+import { losses } from '../run/actor.ts';
+import type { Actor } from '../run/actor.ts';
+import { sessionTimeout } from '../run/run.ts';
+import type { Run } from '../run/run.ts';
+
+export interface Held {
+  readonly token: bigint;
+  readonly signal: AbortSignal;
+  throwIfLost(): void;
+  guard(tx: Multi<unknown[]>): Multi<unknown[]>;
+}
+
+interface Holder {
+  readonly actor: Actor;
+  readonly held: Held;
+  readonly share: number;
+  readonly since: number;
+}
+
+export function isHeld(held: Held): boolean {
+  try {
+    held.throwIfLost();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** What a recipe protects. A holder takes a share of its capacity, by default all. */
+export class Resource {
+  readonly #run: Run;
+  readonly #capacity: number;
+  readonly #holders: Holder[] = [];
+  readonly #working = new Set<Holder>();
+
+  constructor(run: Run, capacity = 1) {
+    this.#run = run;
+    this.#capacity = capacity;
+  }
+
+  /** Works for a while, and ends with a guarded write. Returns false if `held.signal` has cut the work short. */
+  async use(actor: Actor, held: Held, share = this.#capacity, ms?: number): Promise<boolean> {
+    const run = this.#run;
+    if (!isHeld(held)) return false;
+    const holder = { actor, held, share, since: run.clock.now() };
+    this.#enter(holder);
+    const write = held.guard(actor.zk.multi().create('/fenced-', '', { mode: 'persistentSequential' }));
+
+    const isFinished = await run.clock.sleep(ms ?? run.pick(0, 5, 5, 30, 30, 200, 12_000), held.signal);
+    const replacedMs = run.clock.now() - (this.#successorOf(holder)?.since ?? Infinity);
+    run.check(!isFinished || replacedMs <= sessionTimeout, 'the signal of a former holder aborts');
+    // A slow process still sends the write that it has prepared.
+    if (!isFinished) await run.clock.sleep(run.pick(0, 20, 40));
+
+    const isReplaced = this.#successorOf(holder) !== undefined;
+    const mayBeOver = (): boolean => held.signal.aborted || actor.had(...losses);
+    const written = await actor.request('a guarded write', () => write.commit(), {
+      NoNode: mayBeOver,
+      BadVersion: mayBeOver,
+    });
+    run.check(!isReplaced || written.is !== 'done', 'the guard of a former holder fails');
+    this.#working.delete(holder);
+    return isFinished;
+  }
+
+  #enter(holder: Holder): void {
+    const run = this.#run;
+    run.record.log(`${holder.actor.name} holds token ${holder.held.token}`);
+    this.#holders.push(holder);
+    this.#working.add(holder);
+    // No client can foresee that an operator ends its session or deletes its node. Only the guard helps then.
+    const certain = [...this.#working].filter(
+      ({ actor, held }) => !actor.had('expiry', 'deleted path') && isHeld(held),
+    );
+    const taken = certain.reduce((sum, { share }) => sum + share, 0);
+    run.check(taken <= this.#capacity, 'holders exclude each other');
+    run.check(!certain.includes(holder) || this.#successorOf(holder) === undefined, 'tokens grow');
+  }
+
+  #successorOf({ held, share }: Holder): Holder | undefined {
+    return this.#holders.find((other) => other.held.token > held.token && other.share + share > this.#capacity);
+  }
+}

@@ -1,0 +1,39 @@
+// The client and every recipe keep their contracts under seeded events, and a seed replays exactly.
+
+import * as recipes from '@corral/recipes';
+import { afterAll, expect, test } from 'vitest';
+import * as aliases from '../../packages/recipes/src/aliases.ts';
+import { isFull, seed as firstSeed, sized } from '../harness/tier.ts';
+import { Explorer, replayCommand } from './campaign.ts';
+import { scenarios } from './scenarios/all.ts';
+
+const names = Object.keys(scenarios);
+const seeds = sized('INTERLEAVING_SEEDS', { ci: 3, full: 75 });
+const explorer = new Explorer();
+afterAll(() => explorer[Symbol.asyncDispose]());
+
+test('every recipe has a scenario', () => {
+  const others = ['setAsyncStorage', 'step', ...Object.keys(aliases)];
+  const factories = Object.keys(recipes).filter((name) => /^[a-z]/.test(name) && !others.includes(name));
+  expect(new Set(names.map((name) => name.split('.')[0]))).toEqual(new Set(['client', ...factories]));
+});
+
+test.each(names)('%s keeps its contract', async (scenario) => {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+    const { broken } = await explorer.explore({ scenario, seed });
+    expect(broken, replayCommand({ scenario, seed })).toBeUndefined();
+  }
+});
+
+test.each(isFull ? names : ['queue.process', 'lock.run'])(
+  '%s replays in a new thread, await for await',
+  async (scenario) => {
+    await using fresh = new Explorer();
+    const task = { scenario, seed: firstSeed };
+    const other = await explorer.explore({ scenario, seed: firstSeed + 1 });
+    const first = await explorer.explore(task);
+    expect(await fresh.explore(task)).toEqual(first);
+    expect(first.trace).not.toEqual(other.trace);
+    expect(first.trace.join('\n')).toContain('EVENT');
+  },
+);

@@ -1,0 +1,57 @@
+// The runs of one seed. The first has no event. Each other one adds an event to an earlier run, at an await that this
+// run has reached, so that events also land in the recovery from earlier ones.
+
+import { createHash } from 'node:crypto';
+import { Random } from '../../harness/random.ts';
+import type { EventKind } from './actor.ts';
+import { events } from './events.ts';
+import { play } from './play.ts';
+import type { PlannedEvent, Played } from './play.ts';
+import type { Scenario } from './run.ts';
+
+export interface Explored {
+  readonly runs: number;
+  /** The rule that the last run has broken, if any. */
+  readonly broken: string | undefined;
+  /** The events and the trace of the last run. */
+  readonly events: readonly EventKind[];
+  readonly trace: readonly string[];
+}
+
+const plansPerSeed = 3;
+const eventsMax = 3;
+/** A lost response comes up more often, because it starts the longest recoveries. */
+const kinds = [...Object.keys(events), 'lost response', 'lost response'] as EventKind[];
+
+export async function explore(scenario: Scenario, seed: string): Promise<Explored> {
+  const random = new Random(createHash('sha256').update(seed).digest().readUInt32BE());
+  const runSeed = random.below(2 ** 32);
+  const undisturbed = await play(scenario, runSeed, []);
+  let runs = 1;
+  let last = undisturbed;
+  let plan: PlannedEvent[] = [];
+  while (last.broken === undefined && runs <= plansPerSeed * eventsMax) {
+    if (plan.length === eventsMax) {
+      plan = [];
+      last = undisturbed;
+    }
+    plan.push(nextEvent(random, last, plan.at(-1)));
+    last = await play(scenario, runSeed, plan);
+    runs++;
+  }
+  return { runs, broken: last.broken, events: plan.map(({ kind }) => kind), trace: last.trace };
+}
+
+/** Picks a step and then an await before the next one, so that idle time gets few events. */
+function nextEvent(random: Random, { steps }: Played, previous: PlannedEvent | undefined): PlannedEvent {
+  const start = previous?.at ?? 0;
+  const later = [start, ...steps.filter((at) => at > start)];
+  const hitsRecovery = previous !== undefined && random.chance(0.6);
+  const step = random.below(Math.min(later.length - 1, hitsRecovery ? 10 : Infinity));
+  const length = (later[step + 1] ?? start) - later[step];
+  return {
+    at: later[step] + 1 + random.below(length),
+    kind: random.pick(kinds),
+    actor: hitsRecovery ? previous.actor : random.below(2),
+  };
+}

@@ -1,0 +1,59 @@
+// The network of one client. Responses take a few random milliseconds, so that the clients overtake each other.
+
+import type { Clock, Link, LinkEvents, Target, Transport } from '@corral/client';
+
+const latencyMsMax = 4;
+
+export class Network implements Transport {
+  readonly resolve: Transport['resolve'];
+  readonly #inner: Transport;
+  readonly #clock: Clock;
+  #stalledUntil = 0;
+
+  constructor(inner: Transport, clock: Clock) {
+    this.resolve = inner.resolve.bind(inner);
+    this.#inner = inner;
+    this.#clock = clock;
+  }
+
+  /** Holds back all traffic, and neither side sees a disconnect. */
+  stall(ms: number): void {
+    this.#stalledUntil = Math.max(this.#stalledUntil, this.#clock.now() + ms);
+  }
+
+  open(target: Target, events: LinkEvents): Link {
+    const toServer = this.#direction(0);
+    const toClient = this.#direction(latencyMsMax);
+    let isOpen = true;
+    const link = this.#inner.open(target, {
+      opened: () => toClient(() => isOpen && events.opened()),
+      received: (bytes) => toClient(() => isOpen && events.received(bytes)),
+      closed: (cause) => toClient(() => isOpen && events.closed(cause)),
+    });
+    return {
+      send(bytes) {
+        const copy = bytes.slice();
+        toServer(() => link.send(copy));
+      },
+      close() {
+        isOpen = false;
+        toServer(() => link.close());
+      },
+    };
+  }
+
+  /** Returns a function that delays deliveries, and keeps their order. */
+  #direction(delayMsMax: number): (deliver: () => unknown) => void {
+    const waiting: (() => unknown)[] = [];
+    const deliverNext = (): void => {
+      const stallMs = this.#stalledUntil - this.#clock.now();
+      if (stallMs > 0) this.#clock.after(Math.ceil(stallMs), deliverNext);
+      else waiting.shift()!();
+    };
+    return (deliver) => {
+      waiting.push(deliver);
+      if (delayMsMax === 0) deliverNext();
+      else this.#clock.after(Math.ceil(this.#clock.random() * delayMsMax), deliverNext);
+    };
+  }
+}

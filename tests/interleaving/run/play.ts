@@ -1,0 +1,103 @@
+// Plays a scenario once, lands the planned events, and checks the rules that hold for every scenario.
+
+import { AsyncResource } from 'node:async_hooks';
+import { promiseHooks } from 'node:v8';
+import type { EventKind } from './actor.ts';
+import { events } from './events.ts';
+import { Run, patienceMs } from './run.ts';
+import type { Scenario } from './run.ts';
+
+export interface PlannedEvent {
+  /** It lands when this many awaits have ended, in any code of the thread. */
+  readonly at: number;
+  readonly kind: EventKind;
+  readonly actor: number;
+}
+
+export interface Played {
+  readonly broken: string | undefined;
+  readonly trace: readonly string[];
+  /** The awaits at which something happened, while events could land. */
+  readonly steps: readonly number[];
+}
+
+const requestsMax = 3000;
+const awaitsMax = 1_000_000;
+
+/** Needs a thread of its own: a foreign promise would shift the count of awaits. */
+export async function play(scenario: Scenario, seed: number, plan: readonly PlannedEvent[]): Promise<Played> {
+  const run = await Run.start(seed);
+  const { record } = run;
+  const stops = [traceRequests(run), traceProcess(run), landEvents(run, plan)];
+  let hasEnded = false;
+  void scenario(run)
+    .then(() => checkLeftovers(run))
+    .catch((error: unknown) => run.check(false, `the scenario does not throw ${String(error)}`))
+    .finally(() => (hasEnded = true));
+  await run.clock
+    .until(() => hasEnded || record.broken !== undefined, 3 * patienceMs)
+    .catch((error: unknown) => {
+      record.log(String(error));
+      run.check(false, 'every call ends');
+    });
+
+  const steps = [...record.steps].filter((at) => at <= run.calmAt);
+  run.calmAt = 0;
+  await run.clock.until(run.servers.close());
+  for (const stop of stops) stop();
+  return { broken: record.broken, trace: record.trace, steps };
+}
+
+function landEvents(run: Run, plan: readonly PlannedEvent[]): () => void {
+  const { record } = run;
+  // An event must not inherit the async context of the callback that it interrupts.
+  const land = AsyncResource.bind(({ kind, actor: index }: PlannedEvent) => {
+    const actor = run.actors[index];
+    record.log(`EVENT for ${actor.name}: ${kind}`);
+    actor.events.add(kind);
+    run.recoveries.push(Promise.resolve(events[kind](run, actor)));
+  });
+  return promiseHooks.onAfter(() => {
+    // Only the end of the thread stops a loop that never yields to a timer.
+    if (++record.awaits === awaitsMax) throw new Error(`endless loop after:\n${record.trace.slice(-40).join('\n')}`);
+    for (const event of plan) if (event.at === record.awaits && event.at <= run.calmAt) land(event);
+  }) as () => void;
+}
+
+function traceRequests(run: Run): () => void {
+  let requests = 0;
+  for (const { name, zk } of run.actors) zk.on('state', (state) => run.record.log(`${name} is ${state}`));
+  return run.servers.on((event) => {
+    if (event.type !== 'request' || event.op === 'ping') return;
+    const actor = run.actors.find(({ zk }) => zk.session?.id === event.session);
+    if (actor !== undefined) run.record.log(`  ${actor.name} sends ${event.op} ${event.paths.join(' ')}`);
+    run.check(++requests < requestsMax, 'no request is repeated without end');
+  });
+}
+
+function traceProcess(run: Run): () => void {
+  const warned = ({ name, message }: Error): void => {
+    // Other warnings appear only once in a process, so a replay would differ.
+    if (name === 'CorralWarning') run.record.log(`warning: ${message}`);
+  };
+  const rejected = (error: unknown): void => {
+    run.record.log(`unhandled: ${String(error)}`);
+    run.check(false, 'no rejection is unhandled');
+  };
+  process.on('warning', warned).on('unhandledRejection', rejected);
+  return () => void process.off('warning', warned).off('unhandledRejection', rejected);
+}
+
+async function checkLeftovers(run: Run): Promise<void> {
+  await run.calm();
+  await run.eventually(
+    // A queue's producer keeps its receipt for the whole session.
+    () => run.nodes('/').every(({ path, ephemeralOwner }) => !ephemeralOwner || path.startsWith('/r/producers/')),
+    'no ephemeral node is left',
+  );
+  await run.eventually(() => run.servers.watchers().length === 0, 'no watch is left at the server');
+  await run.eventually(
+    () => run.actors.every(({ zk }) => zk.state === 'closed' || zk.stats().watches === 0),
+    'no watch is left in the client',
+  );
+}

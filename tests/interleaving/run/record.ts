@@ -1,0 +1,29 @@
+// What happened in one run: its trace, the first broken rule, and how many awaits had ended at each step.
+
+import type { Clock } from '@corral/client';
+
+export class RunRecord {
+  readonly trace: string[] = [];
+  /** The values of `awaits` at which the trace grew. */
+  readonly steps = new Set<number>([0]);
+  awaits = 0;
+  broken: string | undefined;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  log(line: string): void {
+    if (this.broken !== undefined) return;
+    this.steps.add(this.awaits);
+    this.trace.push(`${Math.floor(this.#clock.now())} ms, await ${this.awaits}: ${line}`);
+  }
+
+  /** Does not throw, because a recipe would take that for an error of its callback. */
+  check(holds: boolean, rule: string): void {
+    if (holds) return;
+    this.log(`BROKEN: ${rule}`);
+    this.broken ??= rule;
+  }
+}

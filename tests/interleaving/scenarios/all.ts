@@ -1,0 +1,24 @@
+// All scenarios. A name begins with the export that it tests, and its nodes are at or below /r.
+
+import type { Scenarios } from '../run/run.ts';
+import { barriers } from './barriers.ts';
+import { caches } from './caches.ts';
+import { client } from './client.ts';
+import { counters } from './counters.ts';
+import { elections } from './elections.ts';
+import { locks } from './locks.ts';
+import { membership } from './membership.ts';
+import { queues } from './queues.ts';
+import { work } from './work.ts';
+
+export const scenarios: Scenarios = {
+  ...client,
+  ...locks,
+  ...elections,
+  ...barriers,
+  ...counters,
+  ...queues,
+  ...work,
+  ...caches,
+  ...membership,
+};
