@@ -1,4 +1,4 @@
-// The row of the fault matrix that needs an ensemble: a follower that lags behind.
+// Recipes resolve a lost response correctly at a follower that lags behind.
 
 import type { Client } from '@corral/client';
 import { startEnsemble } from '@corral/testing';

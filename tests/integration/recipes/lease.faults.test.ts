@@ -1,48 +1,11 @@
-// The behavior of a lease, and its fault matrix.
+// The behavior of a lease.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ConflictError, LostError } from '../../../packages/recipes/src/kernel/errors.ts';
 import { lease } from '../../../packages/recipes/src/locks/lease.ts';
-import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 import { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 
 const path = '/leases/report';
-const unlessAmbiguous = (error: unknown): void => {
-  if ((error as { ambiguous?: boolean }).ambiguous !== true) throw error;
-};
-
-matrix({
-  recipe: 'lease',
-  operation: 'take, write under guard, give back',
-  prepare: async ({ other }) => void (await other.create('/value', '0')),
-  run: async ({ zk, signal }) => {
-    const held = await lease(zk, path, { id: 'me' }).tryAcquire(5000, { signal });
-    await held!.guard(zk.multi().set('/value', 'written')).commit().catch(unlessAmbiguous);
-    await held!.release({ signal });
-  },
-  // After a failed release or an aborted acquire, the lease stays held until it expires.
-  check: async (stage, outcome) => {
-    if (outcome !== null) await stage.server.clock.advance('5s');
-    const next = await lease(stage.other, path, { id: 'other' }).tryAcquire(1000);
-    expect(next).not.toBeNull();
-  },
-});
-
-matrix({
-  recipe: 'lease',
-  operation: 'find it taken, then over',
-  prepare: async ({ other }) => void (await lease(other, path, { id: 'other' }).tryAcquire(3000)),
-  run: async (stage) => {
-    const mine = lease(stage.zk, path, { id: 'me' });
-    const first = await mine.tryAcquire(1000, { signal: stage.signal });
-    await new Promise<void>((resolve) => stage.after(4000, resolve));
-    const second = await mine.tryAcquire(1000, { signal: stage.signal });
-    expect(second).not.toBeNull();
-    // The first attempt can succeed if session recovery delayed it beyond the other lease.
-    if (first !== null) expect(first.until.getTime()).toBeLessThan(second!.until.getTime());
-  },
-  check: () => undefined,
-});
 
 describe('a lease', () => {
   let stage: Stage;

@@ -14,8 +14,6 @@ export class Stage implements AsyncDisposable {
   readonly other: Client;
   /** Supplies the signal of the operation under test, so that a fault can abort it. */
   readonly controller = new AbortController();
-  /** Values that a scenario saves for its final check. */
-  readonly notes = new Map<string, unknown>();
 
   private constructor(server: TestServer, zk: Client, other: Client) {
     this.server = server;
@@ -42,14 +40,6 @@ export class Stage implements AsyncDisposable {
   /** Runs `work` after `ms` of virtual time. */
   after(ms: number, work: () => unknown): void {
     this.server.clock.after(ms, () => void work());
-  }
-
-  /** Polls a condition for up to 30 s of virtual time. The caller must advance the clock. */
-  async eventually(condition: () => boolean): Promise<void> {
-    for (let looks = 0; !condition(); looks++) {
-      if (looks === 300) throw new Error('the condition passed to eventually() stayed false for 30 s of virtual time');
-      await new Promise<void>((resolve) => this.server.clock.after(100, resolve));
-    }
   }
 
   /** The caller's signal, combined with a timeout of `ms`. */
