@@ -22,9 +22,11 @@ const toleranceMs = 1;
 
 export class Jobs {
   readonly #run: Run;
+  readonly #onDelivery: ((actor: Actor) => void) | undefined;
   readonly #jobs = new Map<string, Job>();
 
-  constructor(run: Run) {
+  constructor(run: Run, onDelivery?: (actor: Actor) => void) {
+    this.#onDelivery = onDelivery;
     this.#run = run;
   }
 
@@ -51,6 +53,7 @@ export class Jobs {
       run.check(message.attempts <= job.failures + 1, 'only a failure or a loss uses up an attempt');
       run.check(!job.isFinished || run.had('abort'), 'a finished job is not delivered again');
     }
+    this.#onDelivery?.(actor);
     if (!(await job.resource.use(actor, message))) return 'canceled';
     if (job.failures === 0 && run.pick(true, false, false)) {
       job.failures++;

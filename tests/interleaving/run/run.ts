@@ -93,6 +93,11 @@ export class Run {
     }
   }
 
+  /** Moves nearly all events behind this point, for a scenario whose preparation other scenarios cover. */
+  focus(): void {
+    this.record.steps.clear();
+  }
+
   /** Ends the events, and waits until the requests that they have held back are applied. */
   async calm(): Promise<void> {
     this.calmAt = Math.min(this.calmAt, this.record.awaits);

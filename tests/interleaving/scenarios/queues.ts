@@ -14,7 +14,14 @@ const putErrors: Errors = { ConnectionLoss: [...losses, 'refused write', 'thrott
 const settleErrors: Errors = { Lost: [...losses, 'abort', 'refused write'] };
 const retryDelay = 300;
 
-type Worker = (actor: Actor, from: Queue<string>, options: ConsumeOptions) => Promise<void>;
+interface Worker {
+  readonly run: Run;
+  readonly jobs: Jobs;
+  readonly actor: Actor;
+}
+
+const queueOf = ({ zk }: Actor): Queue<string> => queue(zk, '/r', { codec: text, retryDelay });
+const isEmpty = (run: Run): boolean => run.nodes('/r/items').every(({ data }) => !data);
 
 export const queues: Scenarios = {
   async 'queue.put'(run) {
@@ -26,6 +33,7 @@ export const queues: Scenarios = {
       const putAll = (data: Uint8Array): Promise<unknown> => withArray([data], (all) => to.putAll(all, { signal }));
       // The first put of a client creates its receipt. The later ones overlap.
       await run.clock.sleep(copy < 2 ? 0 : run.pick(0, 50, 50, 50));
+      if (copy === 2) run.focus();
       return actor.call('put', () => withBuffer(`job ${copy}`, run.pick(put, putAll)), putErrors);
     });
     await run.calm();
@@ -37,6 +45,7 @@ export const queues: Scenarios = {
     const outcomes = await run.together(keys.length, async (actor, copy): Promise<Outcome> => {
       const { zk, signal } = actor;
       await run.clock.sleep(copy < 2 ? 0 : 50);
+      if (copy === 2) run.focus();
       const put = (): Promise<boolean> =>
         queue(zk, '/r', { codec: text }).put(`job ${copy}`, { key: keys[copy], signal });
       const outcome = await actor.call('put', put, { ConnectionLoss: [...losses, 'lost response', 'failover'] });
@@ -48,28 +57,27 @@ export const queues: Scenarios = {
     run.check(new Set(stored).size === stored.length || !run.hasAllData, 'a key admits one job');
   },
 
-  async 'queue.process'(run) {
-    const jobs = new Jobs(run);
-    await runWorkers(run, jobs, async (actor, from, options) => {
-      const style = run.pick('returns', 'throws', 'settles');
-      const handle = async (message: Message<string>): Promise<void> => {
-        if (style === 'settles') return workAndSettle(run, jobs, actor, message);
-        const result = await jobs.work(actor, message);
-        if (result === 'failed') throw new Error('the job failed');
-        if (result === 'canceled' && style === 'throws') throw message.signal.reason;
-      };
-      await from.process(handle, { ...options, ackAfterAbort: style === 'throws' && run.pick(true, false) });
-    });
-  },
+  'queue.process': (run) => runWorkers(run, processJobs),
 
-  async 'queue.consume'(run) {
-    const jobs = new Jobs(run);
-    await runWorkers(run, jobs, async (actor, from, options) => {
-      for await (const message of from.consume(options)) {
-        const working = workAndSettle(run, jobs, actor, message);
-        if (options.concurrency === 1) await working;
-      }
+  'queue.consume': (run) => runWorkers(run, consumeJobs),
+
+  /** A worker is canceled during a job, and another one takes over. */
+  async 'queue.cancel'(run) {
+    const [first, second] = run.actors;
+    const jobs = new Jobs(run, (actor) => {
+      if (actor !== first) return;
+      run.focus();
+      actor.abort();
     });
+    const work = (actor: Actor): Promise<unknown> =>
+      actor.background('the worker', () => {
+        const options = { signal: actor.signal, drain: new AbortController().signal, concurrency: 1 };
+        return run.pick(processJobs, consumeJobs)({ run, jobs, actor }, queueOf(actor), options);
+      });
+    await jobs.put('job', 0, () => first.call('put', () => queueOf(first).put('job'), putErrors));
+    const working = work(first);
+    await run.eventually(() => first.mayHaveStopped || isEmpty(run), 'a worker gets the job');
+    await finish(run, jobs, Promise.all([working, work(second)]));
   },
 
   async 'queue.deadLetters'(run) {
@@ -105,14 +113,15 @@ export const queues: Scenarios = {
 };
 
 /** Both actors put jobs and work, until the queue is empty. */
-async function runWorkers(run: Run, jobs: Jobs, worker: Worker): Promise<void> {
+async function runWorkers(run: Run, work: typeof processJobs): Promise<void> {
+  const jobs = new Jobs(run);
   const options = { codec: text, retryDelay, shards: run.pick(1, 1, 2), stopTimeout: run.pick(undefined, 10) };
   const ends = run.actors.map(({ zk }) => queue(zk, '/r', options));
   const working = run.together(2, (actor, copy) =>
     actor.background('the worker', async () => {
       const { signal } = actor;
       const stop = run.pick({ signal }, { drain: signal }, { signal, drain: new AbortController().signal });
-      await worker(actor, ends[copy], { ...stop, concurrency: run.pick(1, 2) });
+      await work({ run, jobs, actor }, ends[copy], { ...stop, concurrency: run.pick(1, 2) });
       run.check(actor.had('abort'), 'a worker ends only when it is stopped');
     }),
   );
@@ -121,8 +130,13 @@ async function runWorkers(run: Run, jobs: Jobs, worker: Worker): Promise<void> {
     const given = { delay: run.pick(0, 0, 0, 500, 20_000), key: run.pick(undefined, name), signal: actor.signal };
     return jobs.put(name, given.delay, () => actor.call('put', () => ends[copy % 2].put(name, given), putErrors));
   });
+  if (run.pick(true, false)) run.focus();
+  await finish(run, jobs, working);
+}
+
+async function finish(run: Run, jobs: Jobs, working: Promise<unknown>): Promise<void> {
   await run.eventually(
-    () => run.actors.every((actor) => actor.mayHaveStopped) || run.nodes('/r/items').every(({ data }) => !data),
+    () => run.actors.every((actor) => actor.mayHaveStopped) || isEmpty(run),
     'workers empty the queue',
   );
   for (const actor of run.actors) actor.abort();
@@ -131,7 +145,26 @@ async function runWorkers(run: Run, jobs: Jobs, worker: Worker): Promise<void> {
   jobs.checkEnd();
 }
 
-async function workAndSettle(run: Run, jobs: Jobs, actor: Actor, message: Message<string>): Promise<void> {
+async function processJobs(worker: Worker, from: Queue<string>, options: ConsumeOptions): Promise<void> {
+  const { run, jobs, actor } = worker;
+  const style = run.pick('returns', 'throws', 'settles');
+  const handle = async (message: Message<string>): Promise<void> => {
+    if (style === 'settles') return workAndSettle(worker, message);
+    const result = await jobs.work(actor, message);
+    if (result === 'failed') throw new Error('the job failed');
+    if (result === 'canceled' && style === 'throws') throw message.signal.reason;
+  };
+  await from.process(handle, { ...options, ackAfterAbort: style === 'throws' && run.pick(true, false) });
+}
+
+async function consumeJobs(worker: Worker, from: Queue<string>, options: ConsumeOptions): Promise<void> {
+  for await (const message of from.consume(options)) {
+    const working = workAndSettle(worker, message);
+    if (options.concurrency === 1) await working;
+  }
+}
+
+async function workAndSettle({ run, jobs, actor }: Worker, message: Message<string>): Promise<void> {
   const settle = (what: string, delay: number, call: () => Promise<void>): Promise<void> =>
     jobs.settle(message, delay, () => actor.background(what, call, settleErrors));
   const ack = (): Promise<void> => settle('ack', Infinity, () => message.ack());
