@@ -1,5 +1,6 @@
 // The thread in which the runs take place.
 
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { parentPort } from 'node:worker_threads';
 import type { Task } from './campaign.ts';
 import { explore } from './run/explore.ts';
@@ -8,6 +9,8 @@ import { scenarios } from './scenarios/all.ts';
 // Warnings go to the trace, and capturing stacks would slow the runs down.
 process.removeAllListeners('warning');
 Error.stackTraceLimit = 0;
+// The first lock would enable async hooks, which change how V8 reports awaits. They must be the same in every run.
+new AsyncLocalStorage().enterWith(true);
 
 parentPort!.on('message', ({ scenario, seed }: Task) => {
   void explore(scenarios[scenario], `${scenario} ${seed}`).then((explored) => parentPort!.postMessage(explored));

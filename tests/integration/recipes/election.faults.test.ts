@@ -1,4 +1,4 @@
-// What `election.run` does with the errors of its work.
+// `election.run` retries or reports the errors of its work.
 
 import { describe, expect, it } from 'vitest';
 import { election } from '../../../packages/recipes/src/election/election.ts';

@@ -29,7 +29,7 @@ export function isHeld(held: Held): boolean {
   }
 }
 
-/** What a recipe protects. A holder takes a share of its capacity, by default all. */
+/** A resource that a recipe protects. A holder takes a share of its capacity, by default all. */
 export class Resource {
   readonly #run: Run;
   readonly #capacity: number;

@@ -40,7 +40,7 @@ const requestErrors: Errors = {
   NoNode: ['deleted path'],
 };
 
-/** What a caller knows about the effect of its call. */
+/** The effect of a call, as far as its caller knows. */
 export type Outcome<T = unknown> =
   | { readonly is: 'done'; readonly value: T }
   | { readonly is: 'refused' | 'ambiguous'; readonly value?: undefined };

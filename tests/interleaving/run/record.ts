@@ -1,4 +1,4 @@
-// What happened in one run: its trace, the first broken rule, and how many awaits had ended at each step.
+// The record of one run: its trace, the first broken rule, and how many awaits had ended at each step.
 
 import type { Clock } from '@corral/client';
 
