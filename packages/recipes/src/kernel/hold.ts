@@ -10,6 +10,7 @@ import { LazyAbortController } from './lazy-abort.ts';
 import { OwnDeletes } from './own-deletes.ts';
 import { removeOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
+import { OwnerSession } from './owner-session.ts';
 import { withoutTimeout } from './scopes.ts';
 import { watchesCanceled } from './waiter.ts';
 
@@ -46,7 +47,7 @@ export class Hold implements AsyncDisposable {
   readonly #paths: readonly string[];
   readonly #over = new LazyAbortController();
   readonly #watching = new LazyAbortController();
-  readonly #onSuspend: 'lose' | 'keep';
+  readonly #owner: OwnerSession;
   readonly #stops: (() => void)[] = [];
   readonly #onChange: (() => void) | undefined;
   #cancelTimer: (() => void) | null = null;
@@ -72,7 +73,7 @@ export class Hold implements AsyncDisposable {
     this.path = nodes[0].path;
     this.session = nodes[0].session;
     this.token = nodes[0].czxid;
-    this.#onSuspend = options.onSuspend ?? 'lose';
+    this.#owner = new OwnerSession(this.#zk, this.session, options.onSuspend ?? 'lose');
     this.#onChange = onChange;
   }
 
@@ -96,7 +97,7 @@ export class Hold implements AsyncDisposable {
     try {
       const stats = await Promise.all(this.#paths.map((path) => this.#refresh(path)));
       signal?.throwIfAborted();
-      if (this.#lossNow() === null && !stats.every((stat) => this.#isOurs(stat))) this.lose('deleted');
+      if (this.#owner.lossNow() === null && !stats.every((stat) => this.#owner.owns(stat))) this.lose('deleted');
     } catch (error) {
       this.#end();
       signal?.throwIfAborted();
@@ -169,9 +170,9 @@ export class Hold implements AsyncDisposable {
     if (this.#state !== 'held') return false;
     try {
       // Wait only until the session may have expired; after that, the lock counts as lost anyway.
-      const timeout = Math.max(0, this.#deadline() - this.#zk.clock.now());
+      const timeout = Math.max(0, this.#owner.msLeft);
       const stats = await Promise.all(this.#paths.map((path) => this.#zk.exists(path, { timeout })));
-      if (!stats.every((stat) => this.#isOurs(stat))) {
+      if (!stats.every((stat) => this.#owner.owns(stat))) {
         this.#missing();
         return false;
       }
@@ -217,18 +218,13 @@ export class Hold implements AsyncDisposable {
     try {
       await commit();
     } catch (error) {
-      this.#resume();
+      // Unless it was released meanwhile, the hold goes on, and must notice a loss again.
+      if (!this.#over.isAborted) this.#state = 'held';
+      this.#check();
+      for (const path of this.#paths) this.#touched(path);
       throw error;
     }
     this.forget();
-  }
-
-  /** The hold goes on after a failed `releaseWith`, so it must notice a loss again. */
-  #resume(): void {
-    if (this.#over.isAborted) return;
-    this.#state = 'held';
-    this.#check();
-    for (const path of this.#paths) this.#touched(path);
   }
 
   /**
@@ -261,10 +257,7 @@ export class Hold implements AsyncDisposable {
   followOwnDelete(paths: readonly string[], outcome: Promise<unknown>): void {
     if (this.#state !== 'held' || !paths.includes(this.#zk.fullPath(this.path))) return;
     this.#ownDeletes ??= new OwnDeletes({
-      exists: async () => {
-        await this.#zk.sync(this.path, { pin: this.session });
-        return this.#isOurs(await this.#zk.exists(this.path, { pin: this.session }));
-      },
+      exists: () => this.#owner.stillOwns(this.path),
       released: () => {
         if (this.#state !== 'held') return;
         this.isDeletedByHolder = true;
@@ -303,10 +296,6 @@ export class Hold implements AsyncDisposable {
     return await this.#zk.exists(path, { signal: this.#watching.signal, watch: () => this.#touched(path) });
   }
 
-  #isOurs(stat: Stat | null): boolean {
-    return stat !== null && stat.ephemeralOwner === this.session;
-  }
-
   /** Checks that one of our nodes still exists, and watches it, unless the hold has ended. */
   #touched(path: string): void {
     if (this.#state === 'held' || this.#state === 'unconfirmed') this.#checkAndWatch(path);
@@ -317,7 +306,7 @@ export class Hold implements AsyncDisposable {
     this.#refresh(path).then(
       (stat) => {
         this.#checksPending--;
-        if (!this.#isOurs(stat)) this.#missing();
+        if (!this.#owner.owns(stat)) this.#missing();
         // The node's data has changed, possibly before the first watch was set.
         else if (path === this.path && stat?.version !== 0) this.#onChange?.();
       },
@@ -331,23 +320,10 @@ export class Hold implements AsyncDisposable {
 
   #check(): void {
     if (this.#state !== 'held') return;
-    const why = this.#lossNow();
+    const why = this.#owner.lossNow();
     if (why !== null) return this.lose('session', why);
     this.#cancelTimer?.();
-    this.#cancelTimer = this.#zk.clock.after(this.#deadline() - this.#zk.clock.now(), () => this.#check());
-  }
-
-  #lossNow(): string | null {
-    if (this.#zk.closing.aborted) return 'its client was closed';
-    if (this.#zk.session?.id !== this.session) return 'its session has ended';
-    return this.#zk.clock.now() < this.#deadline() ? null : 'no server has confirmed its session in time';
-  }
-
-  /** Time at which the lock counts as lost: the session deadline, or earlier while disconnected (see `onSuspend`). */
-  #deadline(): number {
-    const { state, session, sessionDeadline } = this.#zk;
-    if (this.#onSuspend === 'keep' || state === 'connected' || state === 'readonly') return sessionDeadline;
-    return sessionDeadline - (session?.timeoutMs ?? 0) / 3;
+    this.#cancelTimer = this.#zk.clock.after(this.#owner.msLeft, () => this.#check());
   }
 
   #end(): void {
