@@ -116,7 +116,7 @@ it('sync --watch copies the change that it has just logged when a signal arrives
   expect(await zk.exists('/copy/last')).not.toBeNull();
 });
 
-it('sync --watch starts no other pass after a signal, and fails if one was due', async () => {
+it('sync --watch starts no other pass after a signal, and warns if one was due', async () => {
   const { server, zk, start } = await scene();
   await zk.create('/app', '');
   const { printed, ended, stop } = start('sync', '/app', '/copy', '--watch', '-y');
@@ -129,7 +129,7 @@ it('sync --watch starts no other pass after a signal, and fails if one was due',
   server.faults.inject({ op: 'create', path: '/copy/*', do: changeAndStop });
   await zk.create('/app/first', '');
   const { code, err } = await ended;
-  expect(code).toBe(1);
+  expect(code).toBe(0);
   expect(err).toContain('may lack the last changes');
   expect((await zk.children('/copy')).children).toEqual(['first']);
 });

@@ -3,6 +3,7 @@ import type { StreamEvent } from '@corral/client';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
+import { warn } from '../../lib/user-input.ts';
 import { noAclHelp, writable } from '../../nodes/masked-acl.ts';
 import { announcePlan } from '../../transfer/check-plan.ts';
 import type { PlanFlags } from '../../transfer/check-plan.ts';
@@ -86,8 +87,9 @@ const settleMs = 200;
 /** Backoff between attempts during an outage. */
 const retryMs = 2000;
 
-const behind = (): Error =>
-  new Error('interrupted, and the target may lack the last changes: run corral sync without --watch to copy them');
+/** Not an error: a signal is the normal end of --watch, and a busy source always has further changes. */
+const warnBehind = (context: Context): void =>
+  warn(context, 'interrupted, and the target may lack the last changes: run corral sync without --watch to copy them');
 
 /** Logs and retries connection errors until interrupted, so that --watch survives an outage of either side. */
 async function withRetry(work: () => Promise<void>, signal: AbortSignal, context: Context): Promise<void> {
@@ -100,7 +102,7 @@ async function withRetry(work: () => Promise<void>, signal: AbortSignal, context
     }
     await pause(retryMs, signal);
   } while (!signal.aborted);
-  throw behind();
+  warnBehind(context);
 }
 
 /**
@@ -139,7 +141,7 @@ async function passPerBurst(
     await withRetry(pass, signal, context);
   }
   await listening;
-  if (unhandled > 0) throw behind();
+  if (unhandled > 0) warnBehind(context);
 }
 
 /** Each pass is a full comparison, so changes made during a disconnect are not missed. */
@@ -152,7 +154,7 @@ async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: Glo
   await atTree(source, globals, 'until interrupted', async ({ client }) => {
     const events = client.watch(source.path, { recursive: true, signal });
     await events.ready;
-    if (signal.aborted) throw behind();
+    if (signal.aborted) return warnBehind(context);
     await pass();
     await passPerBurst(events, pass, signal, context);
   });
