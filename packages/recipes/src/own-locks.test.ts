@@ -84,13 +84,13 @@ test.each([
   [
     '/n/lock',
     (zk) => Promise.all([1n, 2n].map((n) => counter(zk, '/n', { attempts: 1 }).add(n))),
-    { 1: { after: 3n } },
+    [{ after: 1n }, { after: 3n }],
   ],
   ['/o/locks/k-a', (zk) => once(zk, '/o').do('a', () => ({ done: true })), { done: true }],
   ['/migrations/m/lock', (zk) => migrate(zk, 'm', [step('a', (tx) => tx.create('/a'))]), { steps: ['a'] }],
 ])('a recipe works inside its own lock %s', async (path, use, result) => {
   await using stage = await Stage.open();
-  expect({ ...(await stage.until(lock(stage.zk, path).run(() => use(stage.zk)))) }).toMatchObject(result);
+  expect(await stage.until(lock(stage.zk, path).run(() => use(stage.zk)))).toMatchObject(result);
 });
 
 test('a released lease can be deleted, and its guard fails on the next one', async () => {
