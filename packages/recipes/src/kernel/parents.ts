@@ -25,7 +25,7 @@ const roundsMax = 10;
 
 /** Servers before 3.5.3 have no containers; parents are persistent nodes there. */
 const lacksContainers = (error: unknown): boolean =>
-  ZkError.is(error, 'Unimplemented') || ZkError.is(error, 'BadArguments');
+  ZkError.is(error, 'Unimplemented') || ZkError.is(error, 'MarshallingError');
 
 /** Commits a transaction that creates nodes in `dir`, with `dir` and its parents where they are missing. */
 export async function commitBelowContainers<R extends unknown[]>(
