@@ -3,6 +3,7 @@
 
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
+import { formatSessionId } from '@corral/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { printedCommand } from './advice.ts';
 import { failure, scene, stoppedClock } from './scene.ts';
@@ -47,7 +48,7 @@ async function application(tables = 6) {
   await add('/app/grants/team/key');
   skip(3600);
   const tree = async () => Promise.all((await list('/app')).map(async (path) => `${path} = ${await base.text(path)}`));
-  return { ...base, skip, session, list, remove, add, work, gui, tree };
+  return { ...base, skip, session, list, remove, add, work, worker, gui, tree };
 }
 
 type Application = Awaited<ReturnType<typeof application>>;
@@ -125,6 +126,16 @@ const accidents: Record<string, Accident> = {
     path: '/app',
     happen: async ({ gui, list, remove }) => remove(gui, await list('/app/tables'), 1.5),
     ...whole,
+  },
+  'a slow delete, and a recreated default': {
+    path: '/app',
+    async happen({ zk, gui, list, remove }) {
+      await remove(gui, await list('/app/tables'), 0.5);
+      await zk.ensurePath('/app/tables/t0/a');
+    },
+    client: 'gui',
+    label: 'all its pieces, overwriting recreated nodes',
+    answers: 'whole N\noverwrite',
   },
   "a GUI's session that has deleted there before": {
     path: '/app',
@@ -264,4 +275,42 @@ it('the timeline marks merged deletes, and says that its commands lack --auth', 
   expect(err).toMatch(/^\[10\] 10 min ago .* 6 nodes.*several deletes merged, the first 12 min ago/m);
   expect(err).toContain('Printed commands omit --auth');
   expect(err).not.toContain('secret');
+});
+
+it('the timeline names the deletes in doubt for which it has no room', async () => {
+  const { corral, session, add, list, remove } = await application();
+  const revoked = [...'abcdefghi'].map((name) => `/app/keys/${name}`);
+  for (const path of revoked) await add(path);
+  const tool = await session('tool');
+  await remove(tool, revoked, 600);
+  await remove(tool, await list('/app'));
+  const ran = await corral('restore /app -y');
+  expect(ran).toMatchObject(failure(6, 'to revert them too'));
+  for (const path of revoked) expect(ran.out).toContain(path);
+});
+
+it('the items of a worker return while it goes on working', async () => {
+  const { corral, plain, worker, list } = await application();
+  const [next] = await list('/app/queue');
+  const command = printedCommand((await corral('restore /app/queue -y')).err, 'to include')!.join(' ');
+  let working: Promise<unknown> | undefined;
+  const ran = await plain(`${command} -y`, { onOut: () => void (working ??= worker.delete(next)) });
+  expect(ran).toMatchObject(failure(0, '4 changes applied'));
+});
+
+it('the command in JSON adds an entry to an --include without a new question', async () => {
+  const { corral, plain, worker } = await application();
+  const { out } = await corral(`restore /app -y -o json --include ${formatSessionId(worker.session!.id)}`);
+  const [{ command }] = (JSON.parse(out) as { leftOut: { command: string }[] }).leftOut;
+  const ran = await plain(`${command.replace('corral ', '')} -y`);
+  expect([ran.code, ran.out]).toEqual([0, expect.stringContaining('create /app/grants/g3')]);
+});
+
+it('only a loop over queue items gets the advice to include all', async () => {
+  const { corral, session, list, remove } = await application();
+  const items = await list('/app/queue');
+  await remove(await session('second worker'), items.slice(0, 3), 5);
+  expect((await corral('restore /app -y')).err).not.toContain('--include all');
+  for (const item of items.slice(3, 6)) await remove('loop', [item]);
+  expect((await corral('restore /app -y')).err).toMatch(/--include all .* finished/);
 });

@@ -21,7 +21,8 @@ import { gapAtStart, hidingGaps } from './gaps.ts';
 import { LostNodes, isAlike } from './lost-nodes.ts';
 import type { Deletes } from './ranges.ts';
 import { isNumbered } from './runs.ts';
-import { timelineOf, topsOf } from './timeline.ts';
+import type { Run } from './runs.ts';
+import { isTrickle, timelineOf, topsOf } from './timeline.ts';
 import type { LeftOut } from './timeline.ts';
 
 export interface RecoveryRequest extends Overrides {
@@ -86,9 +87,10 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   const deletedAncestors = ancestorsOf(top).filter((path) => nodes.parents.has(path));
   await raiseCountersOf(archive, targets, goal.at, deletedAncestors);
   const reachedTop = nodes.lost.has(top);
-  const deleting = new Set(
-    runs.filter((run) => !reachedTop && (run === choice.main || !run.seemsConsumed)).map(({ last }) => last.session),
-  );
+  // A worker goes on deleting, also the items that return.
+  const isWork = (run: Run): boolean =>
+    run === choice.main ? run.deleter.takesArrivals && isTrickle(run) : run.seemsConsumed;
+  const deleting = new Set(runs.filter((run) => !reachedTop && !isWork(run)).map(({ last }) => last.session));
   return {
     ...goal,
     deletion: deletion ?? choice.main?.last.zxid,

@@ -43,7 +43,7 @@ export function topsOf(paths: readonly string[]): string[] {
 }
 
 /** Only a trickle of queue items is joined: any other run may be an accident, which needs its own entry. */
-const isTrickle = (run: Run): boolean =>
+export const isTrickle = (run: Run): boolean =>
   run.seemsConsumed &&
   !run.hasSubtree &&
   (run.first.session === 0n || (run.namedRoots === 0 && (run.nodes < groupMin || run.mergedInto !== undefined)));

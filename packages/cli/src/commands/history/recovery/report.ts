@@ -25,8 +25,10 @@ type Authors = ReadonlyMap<Deletes, Awaited<ReturnType<typeof authorOf>>>;
 const doubtTexts = { unfinished: ' of what may be another attempt', sameSession: ' of the same session' };
 const entriesMax = { toChoose: 8, besidePlan: 4 };
 const pathsMax = 3;
+const hiddenMax = 20;
 
 const nodesIn = (all: readonly Deletes[]): number => all.reduce((sum, { nodes }) => sum + nodes, 0);
+const mayBeAccident = ({ seemsConsumed, doubt }: LeftOut): boolean => !seemsConsumed || doubt !== undefined;
 
 function ago({ time }: Deletes['last']): string {
   const seconds = Math.max(0, Math.floor((Date.now() - time) / 1000));
@@ -42,6 +44,7 @@ export class RecoveryReport {
   readonly #listsAll: boolean;
   /** The zxid of the newest unconsumed entry of which a client has recreated a node, or 0. */
   readonly #lastRecreated: number;
+  readonly #recreatedStretches: ReadonlySet<LeftOut['stretch']>;
 
   private constructor(invocation: Restoring, recovery: Recovery, authors: Authors) {
     this.#invocation = invocation;
@@ -50,6 +53,7 @@ export class RecoveryReport {
     this.#chroot = new Chroot(invocation.globals);
     this.#listsAll = invocation.flags.dryRun === true;
     this.#lastRecreated = recovery.leftOut.find((one) => one.wasRecreated && !one.seemsConsumed)?.last.zxid ?? 0;
+    this.#recreatedStretches = new Set(recovery.leftOut.filter((one) => one.wasRecreated).map((one) => one.stretch));
   }
 
   static async of(invocation: Restoring, { labels }: History, recovery: Recovery): Promise<RecoveryReport> {
@@ -62,6 +66,8 @@ export class RecoveryReport {
   get json(): object {
     const { top, deleters, leftOut, missing, kept, doubles } = this.#recovery;
     const described = (one: Deletes) => ({ ...this.#authors.get(one), range: rangeText(one), nodes: one.nodes });
+    // Without a main delete there are no doubts, and the command must not raise any.
+    const adding = this.#recovery.deletion === undefined ? choosing : including;
     return {
       deleters: deleters.map(described),
       leftOut: leftOut.map((entry) => ({
@@ -70,7 +76,7 @@ export class RecoveryReport {
         doubt: entry.doubt,
         merged: entry.merged,
         paths: this.#shown(entry.paths),
-        command: restoreCommand(this.#invocation, top, including(this.#invocation.flags, [entry])),
+        command: restoreCommand(this.#invocation, top, adding(this.#invocation.flags, [entry])),
       })),
       missing,
       kept: this.#shown(kept),
@@ -125,12 +131,30 @@ export class RecoveryReport {
     if (hidden.length > 0) {
       const how = hasPrompt ? 'the answer "list" shows all' : '--dry-run lists all';
       rows.push(`... ${hidden.length} more, with ${counted(nodesIn(hidden), 'node')}; ${how}`);
+      if (mustChoose) rows.push(...this.#hiddenLines(hidden));
     }
     if (hasPrompt) return rows;
-    const consumers = new Set(leftOut.filter(({ seemsConsumed }) => seemsConsumed).map(({ last }) => last.session));
-    if (mustChoose && consumers.size > 1)
-      rows.push('After a shell loop over queue items, --include all --since 10m also reverts what seems consumed.');
+    // A worker's items are merged, but a loop has a session for each.
+    const singles = leftOut.filter(({ seemsConsumed, merged }) => seemsConsumed && !merged);
+    if (mustChoose && new Set(singles.map(({ last }) => last.session)).size > 1)
+      rows.push(
+        'After a shell loop over queue items, --include all --since 10m brings them back, and finished ones too.',
+      );
     return [...rows, ...loginReminder(this.#invocation)];
+  }
+
+  /** "all" and "since" also select entries that have no room. The oldest are the likeliest to be deliberate. */
+  #hiddenLines(hidden: readonly LeftOut[]): string[] {
+    const selectable = hidden.filter((entry) => mayBeAccident(entry) && entry.tops.length > 0);
+    const named = selectable
+      .toSorted((a, b) => Number(a.doubt !== undefined) - Number(b.doubt !== undefined))
+      .slice(-hiddenMax)
+      .map((entry) => {
+        const top = this.#chroot.shown(entry.tops[0]);
+        const more = entry.tops.length > 1 ? ` and ${entry.tops.length - 1} more` : '';
+        return `${top}${more} (${ago(entry.last)}${entry.doubt ? ', in doubt' : ''})`;
+      });
+    return named.length === 0 ? [] : [`  among them ${named.join(', ')}`];
   }
 
   #summary(entry: LeftOut): string {
@@ -154,16 +178,17 @@ export class RecoveryReport {
   #waysOf(entry: LeftOut): Ways {
     const { flags } = this.#invocation;
     const { deletion = Infinity, reachedTop } = this.#recovery;
-    const mayBeAccident = !entry.seemsConsumed || entry.doubt !== undefined;
     const ways: Ways = {};
     if (entry.whole) ways['to include all its pieces'] = choosingWhole(flags, entry);
+    if (entry.whole && this.#recreatedStretches.has(entry.stretch))
+      Object.assign(ways, recreatedWays('all its pieces', choosingWhole(flags, entry)));
     if (!reachedTop && entry.last.zxid > deletion && flags.exclude === undefined)
       ways['to revert only this'] = choosingOnly(flags, [entry]);
     ways[entry.whole ? 'to include only this piece' : 'to include'] = choosing(flags, [entry]);
-    let wasRecreated = entry.wasRecreated && (mayBeAccident || entry.nodes > entry.tops.length);
-    if (mayBeAccident && entry.onward) {
+    let wasRecreated = entry.wasRecreated && !entry.whole && (mayBeAccident(entry) || entry.nodes > entry.tops.length);
+    if (mayBeAccident(entry) && entry.onward) {
       ways['to include everything since'] = choosing(flags, [entry], entry.onward);
-      wasRecreated ||= this.#lastRecreated > entry.last.zxid;
+      wasRecreated ||= entry.wasRecreated || this.#lastRecreated > entry.last.zxid;
     }
     return wasRecreated ? { ...ways, ...recreatedWays('the same', Object.values(ways).at(-1)!) } : ways;
   }
