@@ -3,12 +3,11 @@
 import { amended } from '../lib/util.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Codec } from '../data/codec.ts';
-import type { CallOptions, CallPolicy } from '../connection/call-options.ts';
+import type { CallOptions } from '../connection/call-options.ts';
 import type { Connection, ConnectionStats } from '../connection/connection.ts';
 import { createNode } from '../operations/create.ts';
 import type { ParentOptions } from '../operations/create.ts';
 import { deleteObservers } from '../operations/delete-observers.ts';
-import type { DeleteObserver } from '../operations/delete-observers.ts';
 import { watchOrPoll } from '../operations/polling.ts';
 import { getConfig, reconfig } from '../operations/reconfig.ts';
 import type { EnsembleConfiguration, MembershipChange } from '../operations/reconfig.ts';
@@ -16,7 +15,7 @@ import { toCredential } from '../session/handshake.ts';
 import type { SessionState } from '../session/handshake.ts';
 import { deleteNode, setData } from '../operations/idempotent.ts';
 import type { RepeatOptions } from '../operations/idempotent.ts';
-import type { ClientEvents, CloseOptions, ConnectLimits, Lifecycle, StatusEvent } from '../connection/lifecycle.ts';
+import type { ClientEvents, CloseOptions, ConnectLimits, StatusEvent } from '../connection/lifecycle.ts';
 import { makeCall } from '../calls/call.ts';
 import { Multi, MultiRead } from '../operations/multi.ts';
 import { checkMethod, checkNeeded } from '../operations/method-options.ts';
@@ -33,52 +32,14 @@ import { update } from '../operations/update.ts';
 import { childrenWithData, deleteTree, ensurePath, putData } from '../operations/recursive-ops.ts';
 import type { EnsurePathOptions, PutOptions } from '../operations/recursive-ops.ts';
 import type { UpdateOptions } from '../operations/update.ts';
-import type { Background } from '../connection/lifecycle.ts';
 import type { View } from '../operations/view.ts';
 import { openWatchStream } from '../watches/watch-stream.ts';
 import type { WatchStream, WatchStreamOptions } from '../watches/watch-stream.ts';
 import type { PersistentKind, WatchEvent, WatchListener } from '../calls/watch-registry.ts';
-import type { RemoveKind, WatchManager } from '../watches/watch-manager.ts';
+import type { RemoveKind } from '../watches/watch-manager.ts';
 import { submitRead } from '../operations/consistency.ts';
 import type { ReadOptions } from '../operations/consistency.ts';
-
-/** The state that a client shares with the clients derived from it by `scope`. */
-export interface Shared {
-  readonly name?: string | undefined;
-  readonly connection: Connection;
-  readonly clock: Clock;
-  readonly lifecycle: Lifecycle;
-  readonly watchManager: WatchManager;
-  readonly background: Background;
-}
-
-/** Defaults for all calls that are made through one client or scope. */
-export interface ScopeOptions {
-  /**
-   * Timeout of a call in milliseconds, unless the call has a `timeout` of its own. `Infinity` disables it.
-   * @default 15_000
-   */
-  readonly callTimeout?: number | undefined;
-  /**
-   * If true, `set`, `put` and `delete` are retried after a connection loss. See `RepeatOptions`.
-   * @default false
-   */
-  readonly idempotent?: boolean | undefined;
-}
-
-/** Scope options with the default timeout filled in. */
-export interface Defaults extends ScopeOptions {
-  readonly callTimeout: number;
-  readonly policy?: CallPolicy | undefined;
-}
-
-/** Internal members for the recipes. */
-interface RecipeSupport {
-  readonly requestBytesMax: number;
-  readonly queuesOffline: boolean;
-  readonly deleteObservers: Set<DeleteObserver>;
-  withPolicy(policy: CallPolicy): Client;
-}
+import type { Defaults, RecipeSupport, ScopeOptions, Shared } from './scope.ts';
 
 /**
  * A session with an ensemble, created by `connect` or `createClient`. The client reconnects automatically, and queues
@@ -223,7 +184,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** @internal */
-  get forRecipes(): RecipeSupport {
+  get forRecipes(): RecipeSupport<Client> {
     return {
       requestBytesMax: this.#connection.options.requestBytesMax,
       queuesOffline: this.#connection.options.offlineQueue !== null || this.#defaults.policy?.alwaysQueue === true,

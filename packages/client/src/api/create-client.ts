@@ -23,7 +23,7 @@ import { requireTls } from '../transport/required-tls.ts';
 import type { Transport } from '../transport/transport.ts';
 import { WatchManager } from '../watches/watch-manager.ts';
 import { Client } from './client.ts';
-import type { ScopeOptions } from './client.ts';
+import type { ScopeOptions } from './scope.ts';
 
 /** Options of a client that do not depend on the platform. */
 export interface CommonClientOptions extends ScopeOptions {

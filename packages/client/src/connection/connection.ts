@@ -64,6 +64,17 @@ interface OpenLink {
   readonly outcome: Deferred<void>;
 }
 
+interface ConnectionParts {
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly tracer: Tracer;
+  readonly hosts: HostSource;
+  readonly sasl: SaslMechanism | null;
+  readonly options: SessionOptions;
+  readonly credentials: readonly Credential[];
+  readonly listeners: ConnectionListeners;
+}
+
 export class Connection {
   readonly machine: SessionMachine;
   readonly options: SessionOptions;
@@ -90,16 +101,7 @@ export class Connection {
   /** `held`: the connection keeps the process alive. `released` (after `unref`): the process may exit. */
   #held: 'held' | 'released' = 'held';
 
-  constructor(parts: {
-    readonly transport: Transport;
-    readonly clock: Clock;
-    readonly tracer: Tracer;
-    readonly hosts: HostSource;
-    readonly sasl: SaslMechanism | null;
-    readonly options: SessionOptions;
-    readonly credentials: readonly Credential[];
-    readonly listeners: ConnectionListeners;
-  }) {
+  constructor(parts: ConnectionParts) {
     this.#transport = parts.transport;
     this.#clock = parts.clock;
     this.#listeners = parts.listeners;

@@ -1,0 +1,46 @@
+// The state that all scopes of a client share, and the defaults in which they differ.
+
+import type { CallPolicy } from '../connection/call-options.ts';
+import type { Connection } from '../connection/connection.ts';
+import type { Background, Lifecycle } from '../connection/lifecycle.ts';
+import type { Clock } from '../lib/clock.ts';
+import type { DeleteObserver } from '../operations/delete-observers.ts';
+import type { WatchManager } from '../watches/watch-manager.ts';
+
+/** The state that a client shares with the clients derived from it by `scope`. */
+export interface Shared {
+  readonly name?: string | undefined;
+  readonly connection: Connection;
+  readonly clock: Clock;
+  readonly lifecycle: Lifecycle;
+  readonly watchManager: WatchManager;
+  readonly background: Background;
+}
+
+/** Defaults for all calls that are made through one client or scope. */
+export interface ScopeOptions {
+  /**
+   * Timeout of a call in milliseconds, unless the call has a `timeout` of its own. `Infinity` disables it.
+   * @default 15_000
+   */
+  readonly callTimeout?: number | undefined;
+  /**
+   * If true, `set`, `put` and `delete` are retried after a connection loss. See `RepeatOptions`.
+   * @default false
+   */
+  readonly idempotent?: boolean | undefined;
+}
+
+/** Scope options with the default timeout filled in. */
+export interface Defaults extends ScopeOptions {
+  readonly callTimeout: number;
+  readonly policy?: CallPolicy | undefined;
+}
+
+/** Internal members for the recipes. */
+export interface RecipeSupport<Scope> {
+  readonly requestBytesMax: number;
+  readonly queuesOffline: boolean;
+  readonly deleteObservers: Set<DeleteObserver>;
+  withPolicy(policy: CallPolicy): Scope;
+}
