@@ -18,7 +18,7 @@ async function start(config = {}) {
 
 async function workFor(clock, jobs, work) {
   const stop = new AbortController();
-  const working = jobs.process(work, { drain: stop.signal, concurrency: 3, onError: () => undefined });
+  const working = jobs.process(work, { drain: stop.signal, concurrency: 3 });
   await clock.advance('2m');
   stop.abort();
   await clock.until(working);

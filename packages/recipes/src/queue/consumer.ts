@@ -6,7 +6,7 @@ import type { Data } from '@corral/client/core';
 import { delayAfter, requestRetries } from '../kernel/backoff.ts';
 import { WatchedChildren } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
-import { warn, warnRetrying } from '../kernel/report.ts';
+import { warnRetrying } from '../kernel/report.ts';
 import { isRace, isTransient, lacksRoom } from '../kernel/transient.ts';
 import { Waiter, abortable, pause } from '../kernel/waiter.ts';
 import { Backlog } from './backlog.ts';
@@ -81,11 +81,6 @@ export class Consumer implements AsyncDisposable {
       claim = await claimItem(this.#context, dir, name, await this.#read(dir, name), this.#waiter.signal);
       this.#contention *= spreadDecay;
     } catch (error) {
-      if (ZkError.is(error, 'TooLarge')) {
-        // A producer with a higher limit has put it. It stays out of the backlog until it changes.
-        warn(`${join(dir, name)} stays in the queue, because this consumer cannot claim it`, error);
-        return null;
-      }
       await this.#recover(name, error);
     } finally {
       this.#claiming.delete(name);

@@ -23,9 +23,11 @@ export function checkItemSizes(
   const itemOperation = operationBytes + bytesOf(zk.fullPath(layout.items.at(-1)!)) + nameBytes;
   const keyOperation = key === null ? 0 : operationBytes + bytesOf(zk.fullPath(join(layout.keys, keyName(key))));
   const reserved = requestBytes + 3 * itemOperation + keyOperation + bytesOf(JSON.stringify(acl));
-  const bytesMax = internalsOf(zk).requestBytesMax - reserved;
-  const large = items.find(({ length }) => length > bytesMax);
+  const { requestBytesMax } = internalsOf(zk);
+  const large = items.find(({ length }) => length + reserved > requestBytesMax);
   if (large === undefined) return;
-  const message = `an item of ${large.length} bytes exceeds ${bytesMax}: maxRequestBytes, less ${reserved} bytes for its delivery`;
+  // The CLI reads the size of the request, to ask whether the server accepts it.
+  const needed = `delivering an item of ${large.length} bytes needs a request of ${large.length + reserved} bytes`;
+  const message = `${needed}, which exceeds maxRequestBytes ${requestBytesMax}`;
   throw new ZkError('TooLarge', { op: 'multi', path: layout.root, message });
 }

@@ -53,7 +53,7 @@ export interface WorkerOptions<T = unknown> extends RetryOptions {
   readonly ackAfterAbort?: boolean | undefined;
   /**
    * Receives each error of the handler or the codec, failed acknowledgements and stop timeouts. Without it, they become
-   * process warnings. `message` is null if the codec rejected the item.
+   * process warnings. `message` is null if the codec rejected the item, or it is too large to claim.
    */
   onError?(this: void, error: unknown, message: Message<T> | null): unknown;
 }

@@ -1,9 +1,10 @@
 // The life of one `consume` loop or `process` call: it takes items while it has room, until it is drained or canceled.
 
-import { onAbort } from '@corral/client/core';
+import { onAbort, ZkError } from '@corral/client/core';
 import type { Codec } from '@corral/client/core';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 import { LostError } from '../kernel/errors.ts';
+import { join } from '../kernel/paths.ts';
 import { isAbortOf, report } from '../kernel/report.ts';
 import { onStopTimeout, stopTimedOut, workerStopTimeout } from '../kernel/stop.ts';
 import { abortable } from '../kernel/waiter.ts';
@@ -115,7 +116,16 @@ export class Worker<T> {
 
   /** Claims and decodes an item. One that the codec rejects is retried like any other failure. */
   async #open(candidate: Candidate): Promise<Job<T> | null> {
-    const claim = await this.#consumer.claim(candidate);
+    const claim = await this.#consumer.claim(candidate).catch((error: unknown) => {
+      if (!ZkError.is(error, 'TooLarge')) throw error;
+      // A producer with a higher limit has put it. It stays out of the backlog until it changes.
+      this.#report(
+        `${join(candidate.dir, candidate.item.name)} stays in the queue, because it cannot be claimed`,
+        error,
+        null,
+      );
+      return null;
+    });
     if (claim === null) return null;
     const { signal } = this.#stop;
     try {

@@ -5,7 +5,7 @@ import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
 import { endWith, runHeld, waitFor, whileConnected } from './run-while-held.ts';
 import { withLargeItems } from './large-items.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
+import { UsageError, hasCode } from '../../lib/exit-codes.ts';
 import { dataJson, printJson, report } from '../../lib/output.ts';
 import type { OutputFormat } from '../../lib/output.ts';
 import { parseCount, parseDuration, readData } from '../../lib/values.ts';
@@ -192,9 +192,16 @@ async function take(task: Task, path: string, taking: Taking, context: Context):
   const retryDelay = taking.retryDelay === undefined ? undefined : parseDelay(taking.retryDelay);
   const items = await open(task, path);
   const interrupted = context.interrupted();
-  const work = async (signal: AbortSignal): Promise<number> => {
+  // A consumer passes over an item that is too large for its client, but `withLargeItems` can raise that limit.
+  const tooLarge = new AbortController();
+  const onError = (error: unknown): void => {
+    if (!hasCode(error, 'TooLarge')) throw error;
+    tooLarge.abort(error);
+  };
+  const work = async (stop: AbortSignal): Promise<number> => {
+    const signal = AbortSignal.any([stop, tooLarge.signal]);
     // `--wait` must not limit a running command, and `runHeld` applies `--stop-timeout`.
-    for await (const message of items.consume({ drain: signal, stopTimeout: Infinity, retryDelay })) {
+    for await (const message of items.consume({ drain: signal, stopTimeout: Infinity, retryDelay, onError })) {
       const code = await deliver(message, path, taking, context);
       try {
         if (code === 0) await message.ack();
