@@ -3,6 +3,7 @@
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import { namesIn } from '../kernel/children.ts';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -175,8 +176,7 @@ export class Services {
   /** Lists the services that have instances, or had some recently. */
   async names(options: CallSignal = {}): Promise<string[]> {
     const signal = signalOf('names', options);
-    const stat = await retry(this.#zk, () => this.#zk.exists(this.base, { signal }), signal);
-    return stat === null ? [] : [...(await this.#zk.children(this.base, { signal })).children].sort();
+    return (await retry(this.#zk, () => namesIn(this.#zk, this.base, signal), signal)).toSorted();
   }
 
   /** Follows the instances of one service, until `close` or the end of `await using`. */
