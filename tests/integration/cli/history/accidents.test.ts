@@ -279,7 +279,7 @@ it('the timeline marks merged deletes, and says that its commands lack --auth', 
 
 it('the timeline names the deletes in doubt for which it has no room', async () => {
   const { corral, session, add, list, remove } = await application();
-  const revoked = [...'abcdefghi'].map((name) => `/app/keys/${name}`);
+  const revoked = 'abcdefghi'.split('').map((name) => `/app/keys/${name}`);
   for (const path of revoked) await add(path);
   const tool = await session('tool');
   await remove(tool, revoked, 600);
