@@ -66,6 +66,11 @@ export const parts = {
   'packages-data': { tier: 'full', paths: under('tests/packaging', 'backup/ migrate/') },
   guest: { tier: 'full', paths: ['tests/packaging/guest/'] },
   'guest-power': { tier: 'full', paths: ['tests/packaging/guest/power.'] },
+  'guest-docker': {
+    tier: 'full',
+    paths: ['tests/packaging/guest/containers/docker.'],
+    reads: ['docs/guide/operate/image.md'],
+  },
   fuzz: { tier: 'full', paths: under('tests/fuzz', 'client/ http/') },
   // A corrupt greeting can make a server connect to any address.
   peers: { tier: 'full', paths: ['tests/fuzz/peer/'], offline: true, alone: true },

@@ -18,6 +18,8 @@ export interface SessionOptions {
   readonly sessionMs?: number;
   /** A server that sends no response for this long is abandoned. Default: five seconds. */
   readonly silenceMs?: number;
+  /** The pause before it tries the next server. Default: 20 ms. */
+  readonly retryMs?: number;
 }
 
 const watchdogMs = 500;
@@ -49,7 +51,7 @@ export class Session {
         wire.drop();
       } catch (error) {
         if (messageOf(error) !== 'connection closed') throw error;
-        await sleep(20);
+        await sleep(this.#options.retryMs ?? 20);
       }
     }
     throw new Error('the session was abandoned');

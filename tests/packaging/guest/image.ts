@@ -1,26 +1,32 @@
 // The inputs of a guest, each built once: Debian's kernel, a root file system with systemd, and Corral's packages.
 
 import { cpSync, readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { aptInstall, once } from '../../harness/install.ts';
 import { asset, root, store } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';
 import { debianRoot, executable, releaseOfNode, scratch } from '../one-file/build.ts';
 
-const inputs = ['prepare.sh', 'shell.sh'].map((name) => asset('tests/packaging/guest', name));
+interface Image {
+  readonly kernel: string;
+  readonly rootDisk: string;
+}
 
-export async function guestImage(): Promise<{ kernel: string; rootDisk: string }> {
+/** `additions` are copied to /opt, and the shell scripts among them run there. */
+export async function guestImage(name = 'guest', additions: readonly string[] = []): Promise<Image> {
   if (process.arch !== 'x64') throw new Error(`the guest needs an x64 machine, and this one is ${process.arch}`);
   await aptInstall(['qemu-system-x86', 'e2fsprogs', 'xfsprogs']);
-  const dir = join(store, 'guest');
-  const [kernel, rootDisk] = [join(dir, 'vmlinuz'), join(dir, 'root.img')];
-  await once('guest', rootDisk, inputs, async () => {
+  const inputs = [...['prepare.sh', 'shell.sh'].map((file) => asset('tests/packaging/guest', file)), ...additions];
+  const scripts = additions.filter((file) => file.endsWith('.sh')).map((file) => basename(file));
+  const kernel = join(store, name, 'vmlinuz');
+  const rootDisk = join(store, name, 'root.img');
+  await once(name, rootDisk, inputs, async () => {
     const system = await debianRoot();
     await run('cp', [...inputs, join(system, 'opt')]);
-    await run('chroot', [system, 'sh', '/opt/prepare.sh']);
+    await run('chroot', [system, 'sh', '/opt/prepare.sh', ...scripts]);
     cpSync(join(system, 'vmlinuz'), kernel);
     writeFileSync(rootDisk, '');
-    await run('mkfs.ext4', ['-q', '-d', system, rootDisk, '2G']);
+    await run('mkfs.ext4', ['-q', '-d', system, rootDisk, '8G']);
   });
   return { kernel, rootDisk };
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs in a chroot of a minimal Debian, and makes it bootable.
+# Runs in a chroot of a minimal Debian, and makes it bootable. The arguments name scripts in /opt that install more.
 set -eu
 [ "$0" = /opt/prepare.sh ] || { echo 'This script overwrites /etc, so only image.ts may run it.' >&2; exit 2; }
 export DEBIAN_FRONTEND=noninteractive
@@ -8,6 +8,7 @@ chmod +x /usr/sbin/policy-rc.d
 mkdir -p /var/cache/apt/archives/partial
 apt-get update -q
 apt-get install -y -q --no-install-recommends kmod socat udev
+for script in "$@"; do sh "/opt/$script"; done
 
 # This kernel has NVMe and ext4 built in, so it needs no initramfs.
 cd /tmp
