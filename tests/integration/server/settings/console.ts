@@ -26,6 +26,10 @@ export const consoleProofs: Proofs = {
     statusOfWrite({ authorization: 'digest bob:secret' }),
   ),
   consoleToken: proof({ [token]: 201, [`not-${token}`]: 401 }, statusOfWrite({ authorization: `Bearer ${token}` })),
+  consoleLinkPort: proof({ 8081: '8081', 8082: '8082' }, async (settings) => {
+    await using api = await apiServer(settings);
+    return new URL(api.server.consoleLink!).port;
+  }),
   consoleMembers: proof(
     { '2=http://127.0.0.1:1': [true, false], '3=http://127.0.0.1:1': [false, true] },
     async (settings) => {
