@@ -121,7 +121,7 @@ it('an endless response is cut off, and a redirect is not followed', async () =>
     response.on('drain', more).write('[');
     more();
   };
-  expect(await corral(['mntr', '--admin', admin, '--timeout', '5m'])).toMatchObject({
+  expect(await corral(['session', 'why', '0x1', '--admin', admin, '--timeout', '5m'])).toMatchObject({
     code: 3,
     err: expect.stringContaining('exceeds 64 MiB') as string,
   });
