@@ -295,6 +295,8 @@ export class DoubleBarrier {
       try {
         const { children } = await this.#zk.children(round.members, { watch: waiter.notify, signal: waiter.signal });
         if (children.length === 0) return await this.#close(round, waiter.signal);
+        // If the barrier was deleted, a new round may have the same number, and wait for this party.
+        if ((await this.#zk.get(round.path, { signal: waiter.signal })).stat.version === 0) return;
       } catch (error) {
         if (ZkError.is(error, 'NoNode')) return;
         throw error;
