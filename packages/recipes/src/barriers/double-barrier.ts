@@ -8,7 +8,6 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { namesIn } from '../kernel/children.ts';
 import { LostError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
@@ -210,7 +209,7 @@ export class DoubleBarrier {
       if (this.#zk.session?.id !== own.session) return null;
       // The watch is set before the list is read, so that no change in between is missed.
       if ((await this.#zk.exists(ready, { watch: waiter.notify, signal: waiter.signal })) !== null) break;
-      const children = await this.#members(round, waiter.signal);
+      const children = await this.#members(own, waiter.signal);
       if (!children.includes(own.name)) {
         if (this.#zk.session?.id !== own.session) return null;
         throw new LostError(own.path, 'deleted', 'the participant node was deleted while it waited');
@@ -254,7 +253,7 @@ export class DoubleBarrier {
     try {
       using waiter = new Waiter(this.#zk, this.path, signal);
       for (;;) {
-        const names = await this.#members(round, waiter.signal);
+        const names = await this.#members(own, waiter.signal);
         // This party has not left, so the round was deleted, and the others may still be working.
         const hasLeft = hold.state === 'releasing' || hold.state === 'released' || this.#zk.session?.id !== own.session;
         if (names.length === 0 && !hasLeft) throw new LostError(own.path, 'deleted');
@@ -274,8 +273,15 @@ export class DoubleBarrier {
     }
   }
 
-  async #members(round: Round, signal: AbortSignal): Promise<string[]> {
-    return (await namesIn(this.#zk, round.members, signal)).toSorted();
+  /** The parties of our round. It has none if it was deleted, even if a later one has the same number. */
+  async #members(own: OwnNode, signal: AbortSignal): Promise<string[]> {
+    try {
+      const { children, stat } = await this.#zk.children(own.dir, { signal });
+      return stat.czxid > own.czxid ? [] : children.toSorted();
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return [];
+      throw error;
+    }
   }
 
   async #untilGone(path: string, waiter: Waiter): Promise<void> {
