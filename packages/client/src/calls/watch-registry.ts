@@ -132,7 +132,11 @@ export class WatchRegistry {
   /** True if the path has a watcher of these kinds, either registered or waiting for the reply to its read. */
   has(path: string, kinds: readonly Watcher['kind'][]): boolean {
     if (kinds.some((kind) => this.#tables[kind].has(path))) return true;
-    return [...this.#awaited].some((watcher) => watcher.path === path && kinds.includes(watcher.kind));
+    return this.awaitedAt(path, kinds).length > 0;
+  }
+
+  awaitedAt(path: string, kinds: readonly Watcher['kind'][]): Watcher[] {
+    return [...this.#awaited].filter((watcher) => watcher.path === path && kinds.includes(watcher.kind));
   }
 
   /** The watchers that an event fires. One-shot watchers are removed. */

@@ -33,6 +33,8 @@ export interface PersistentWatch {
 
 export class WatchManager {
   readonly #connection: Connection;
+  /** Watchers of reads in flight, for which the server's watch was kept. If such a read fails, that watch must go. */
+  readonly #heirs = new WeakSet<Watcher>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -46,7 +48,7 @@ export class WatchManager {
     const forgetSignal = onAbort(signal, () => this.remove(watcher));
     watcher.release = () => {
       forgetSignal();
-      watches.unexpect(watcher);
+      if (watches.unexpect(watcher) && this.#heirs.has(watcher)) this.#forgetIfUnused(watcher);
     };
     return watcher;
   }
@@ -106,7 +108,13 @@ export class WatchManager {
     const isUnderWay = machine.watches.unexpect(watcher);
     watcher.release?.();
     if (!machine.watches.remove(watcher) && !isUnderWay) return;
+    this.#forgetIfUnused(watcher);
+  }
+
+  #forgetIfUnused(watcher: Watcher): void {
+    const { machine } = this.#connection;
     const table = tableOf(watcher.kind);
+    for (const heir of machine.watches.awaitedAt(watcher.path, localKinds[table])) this.#heirs.add(heir);
     const stillNeeded = machine.watches.has(watcher.path, localKinds[table]);
     // Without a connection there is nothing to remove: servers drop the watches of a closed connection.
     if (stillNeeded || (machine.state !== 'connected' && machine.state !== 'readonly')) return;
