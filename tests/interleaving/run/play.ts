@@ -43,6 +43,8 @@ export async function play(scenario: Scenario, seed: number, plan: readonly Plan
 
   const steps = [...record.steps].filter((at) => at <= run.calmAt);
   run.calmAt = 0;
+  // This closes the clients too, and a former holder's late write may still be waiting.
+  for (const actor of run.actors) actor.events.add('close');
   await run.clock.until(run.servers.close());
   for (const stop of stops) stop();
   return { broken: record.broken, trace: record.trace, steps };

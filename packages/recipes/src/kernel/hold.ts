@@ -101,7 +101,8 @@ export class Hold implements AsyncDisposable {
     } catch (error) {
       this.#end();
       signal?.throwIfAborted();
-      throw error;
+      // The loss of one node cancels the reads of the others.
+      if (this.#state !== 'lost') throw error;
     } finally {
       forget();
     }
