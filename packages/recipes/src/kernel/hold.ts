@@ -101,8 +101,7 @@ export class Hold implements AsyncDisposable {
     } catch (error) {
       this.#end();
       signal?.throwIfAborted();
-      // The loss of one node cancels the reads of the others.
-      if (this.#state !== 'lost') throw error;
+      if (this.#state !== 'lost') throw error; // the loss of one node cancels the reads of the others
     } finally {
       forget();
     }
