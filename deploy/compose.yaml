@@ -3,7 +3,7 @@
 name: corral
 
 x-member: &member
-  image: corral:0.2.0
+  image: corral:0.3.0
   read_only: true
   restart: unless-stopped
 
