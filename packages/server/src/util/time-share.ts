@@ -76,7 +76,7 @@ export class TimeShare {
     return this.#clock.now() - this.#requestAt > deferral.idleMs;
   }
 
-  /** The pause of work that nobody waits for, after a step that took `stepMs`. */
+  /** The pause of work that no client waits for, after a step that took `stepMs`. */
   deferralMs(stepMs: number): number {
     return this.isIdle ? 0 : Math.min(deferral.factor * stepMs, deferral.pauseMsMax);
   }

@@ -117,7 +117,7 @@ async function restore(
   const question = `Replace all data of the server at ${formatHostPort(asked.endpoint)} with ${facts.summary.nodes} nodes`;
   if (!(await confirmed(context, { yes: globals.yes }, question))) return;
   const { restoreSnapshot } = await import('../../admin-client/snapshots.ts');
-  // Outlast the first signal: the server may replace its data even if nobody waits for the answer.
+  // Outlast the first signal: the server may replace its data even after this command has ended.
   context.interrupted();
   const zxid = await restoreSnapshot(asked, file);
   await report(context, globals.output, {
