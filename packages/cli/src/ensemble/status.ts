@@ -9,14 +9,19 @@ import { collect } from './discovery.ts';
 import type { Queried, ReportedId } from './discovery.ts';
 import { queryTimeoutMs, serversOf, withSession } from '../connection/servers.ts';
 
+interface SurveyOptions {
+  readonly adminPort?: number | undefined;
+  readonly commandUrl?: string | undefined;
+  /** The timeout of each query. By default it is short, so that a silent member leaves the other answers current. */
+  readonly queryMs?: number | undefined;
+}
+
 export async function survey(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
   context: Context,
-  adminPort?: number,
-  commandUrl = '/commands',
+  { adminPort, commandUrl = '/commands', queryMs = Math.min(timeout, queryTimeoutMs) }: SurveyOptions = {},
 ): Promise<ClusterStatus> {
   const address = serversOf(target);
-  const queryMs = Math.min(timeout, queryTimeoutMs);
   const { seen, config } = await collect(address, {
     ask: (endpoint) =>
       adminPort === undefined

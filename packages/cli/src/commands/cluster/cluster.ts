@@ -179,7 +179,11 @@ async function status({ adminPort }: StatusOptions, command: Command, context: C
   const globals = globalsOf(command);
   const { survey } = await import('../../ensemble/status.ts');
   const [, port, commandUrl] = /^(.*?)((?:\/[\w.~-]+)+)?$/s.exec(adminPort ?? '')!;
-  const found = await survey(globals, context, adminPort === undefined ? undefined : parsePort(port), commandUrl);
+  const found = await survey(globals, context, {
+    adminPort: adminPort === undefined ? undefined : parsePort(port),
+    commandUrl,
+    queryMs: command.getOptionValueSourceWithGlobals('timeout') === 'cli' ? globals.timeout : undefined,
+  });
   if (globals.output === 'text') {
     const { statusText } = await import('./status-text.ts');
     context.stdout.write(statusText(found));
