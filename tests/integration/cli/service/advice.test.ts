@@ -164,6 +164,17 @@ describe('without a running ZooKeeper', () => {
     expect((await server(follow(warnings), 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
   });
 
+  test.each(['', large])('SERVER_JVMFLAGS="%s" of an older corral.env does not hide that warning', async (flags) => {
+    setIn('conf/java.env', large, audit, ipv4);
+    const warnings = (await server({ SERVER_JVMFLAGS: flags }, 'conf/zoo.cfg')).notices.join('\n');
+    expect(warnings).toContain('may accept IPv6 too');
+    expect(warnings).not.toContain('audit');
+    const [, added] = /Add to SERVER_JVMFLAGS.*: (.*)/.exec(warnings)!;
+    const { config, notices } = await server({ SERVER_JVMFLAGS: `${flags} ${added}` }, 'conf/zoo.cfg');
+    expect(config.isIpv4Only).toBe(true);
+    expect(notices.join()).not.toContain('preferIPv4Stack');
+  });
+
   test('the advice for corral server keeps IPv6 closed', async () => {
     setIn('conf/java.env', large, ipv4);
     const env = follow(await refusalOf(server({}, 'conf/zoo.cfg')));
