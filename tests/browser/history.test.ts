@@ -195,6 +195,24 @@ test('one click selects all deletes since one, and consumed items need their own
   expect((await zk.children('/db/jobs')).children).toHaveLength(4);
 });
 
+test('a list that may hide later deletes does not offer to select them all', async ({ server, zk }) => {
+  for (const name of ['loop-a', 'janitor', 'loop-b']) {
+    await zk.ensurePath(`/filtered/${name}/schema`);
+    await using client = await connect(server.connectString, { name });
+    await client.multi().delete(`/filtered/${name}/schema`).delete(`/filtered/${name}`).commit();
+  }
+  const tab = await open('tree?path=/filtered&view=history');
+  await tab.logIn('ada', 'secret');
+  const unfiltered = tab.page.url();
+  for (const filter of ['client=loop', 'minNodes=2', 'order=size']) {
+    await tab.page.goto(`${unfiltered}&since=1h`);
+    await tab.sees('All since', '.deletions');
+    await tab.page.goto(`${unfiltered}&${filter}`);
+    await tab.page.locator('.deletions', { hasText: '/filtered/loop-a', hasNotText: 'All since' }).waitFor();
+    expect(await tab.button('All since').count(), filter).toBe(0);
+  }
+});
+
 test.runIf(isFull)('one click includes all pieces of a slow delete', async ({ zk }) => {
   const paths = ['/slow/a', '/slow/b', '/slow/c', '/slow'];
   for (const path of paths) await zk.ensurePath(path);

@@ -89,6 +89,9 @@ function Filters() {
 }
 
 function columnsOf(top: string, rows: readonly Deletion[], onRestore: (target: Target) => void): Column<Deletion>[] {
+  const { client, minNodes, order }: Params = route.value.params;
+  // "All since" selects a range of zxids, so it would also revert the deletes that the list hides.
+  const listsAllLater = (client ?? minNodes) === undefined && order !== 'size';
   const newest = Math.max(...rows.filter(({ kind }) => kind !== 'consumed').map(({ zxid }) => Number(zxid)));
   const onwardOf = (previous: string): string => `unconsumed:${formatZxid(Number(previous) + 1)}-${formatZxid(newest)}`;
   const restore: Column<Deletion> = {
@@ -96,7 +99,7 @@ function columnsOf(top: string, rows: readonly Deletion[], onRestore: (target: T
     numeric: true,
     cell: ({ path, zxid, previous, kind }) => (
       <>
-        {kind !== 'consumed' && Number(zxid) < newest && (
+        {listsAllLater && kind !== 'consumed' && Number(zxid) < newest && (
           <button
             class="small"
             title={t.sinceHint}
