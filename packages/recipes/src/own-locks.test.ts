@@ -93,6 +93,17 @@ test.each([
   expect(await stage.until(lock(stage.zk, path).run(() => use(stage.zk)))).toMatchObject(result);
 });
 
+test.each([false, true])('once refuses its own key inside its work (idempotent: %s)', async (idempotent) => {
+  await using stage = await Stage.open();
+  const run = (key, work) => once(stage.zk, '/o').do(key, work, { idempotent });
+  const outer = run('a', async () => {
+    await expect(run('a', () => 'inner')).rejects.toMatchObject({ code: 'Deadlock' });
+    return await run('b', () => 'outer');
+  });
+  expect(await stage.until(outer)).toBe('outer');
+  expect(await run('a', () => 'later')).toBe('outer');
+});
+
 test('a released lease can be deleted, and its guard fails on the next one', async () => {
   await using stage = await Stage.open();
   const held = await lease(stage.zk, '/lease').tryAcquire(60_000);

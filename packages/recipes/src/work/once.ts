@@ -5,13 +5,13 @@ import { ZkError, decodeData, json, kinds, onAbort, warnOnce } from '@corral/cli
 import type { Client, Codec, DataInput } from '@corral/client/core';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 import { copyOf } from '../kernel/data.ts';
-import { AmbiguousError, asLoss } from '../kernel/errors.ts';
+import { AmbiguousError, DeadlockError, asLoss } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { runHolding } from '../kernel/reentrancy.ts';
+import { heldHere, runHolding } from '../kernel/reentrancy.ts';
 import { warn } from '../kernel/report.ts';
 import { retry } from '../kernel/retry.ts';
 import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
@@ -83,6 +83,10 @@ export class Once {
     const stored = await this.#stored(done, codec, signal);
     if (stored !== null) return stored.value;
     const mutex = lock(this.#zk, join(join(this.path, 'locks'), name), this.#options);
+    // The lock is reentrant, but the work is not: a nested call would store its result in place of ours.
+    const workKey = `once ${this.#zk.fullPath(done)}`;
+    if (heldHere(this.#zk, workKey) !== undefined)
+      throw new DeadlockError(`the work for ${done} cannot wait for its own result: use another key`);
     // An abort must not leave the in-progress marker node behind, so its create and delete finish under the lock, if
     // necessary in the background. Once `work` has started, wait for it and for its result to be stored.
     const givenUp = new AbortController();
@@ -91,7 +95,8 @@ export class Once {
       signal?.throwIfAborted();
       forget();
       try {
-        return await runHolding(this.#zk, lockKey(this.#zk, mutex.path), held, () => work(held));
+        const run = (): Promise<R> => runHolding(this.#zk, workKey, held, () => work(held));
+        return await runHolding(this.#zk, lockKey(this.#zk, mutex.path), held, run);
       } catch (error) {
         if (signal?.aborted === true) givenUp.abort(error);
         else forget = onAbort(signal, () => givenUp.abort(error));
