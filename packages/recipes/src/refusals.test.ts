@@ -16,6 +16,13 @@ async function start(config = {}) {
   return { server, clock: server.clock, zk: await server.connect({ maxRequestBytes: 4000 }), warnings };
 }
 
+async function createWithQuota(zk, path, count) {
+  await zk.create(path);
+  const limits = `count=-1,bytes=-1=;countHardLimit=${count}`;
+  await zk.create(`/zookeeper/quota${path}/zookeeper_limits`, limits, { parents: 'persistent' });
+  await zk.create(`/zookeeper/quota${path}/zookeeper_stats`, 'count=0,bytes=0');
+}
+
 async function workFor(clock, jobs, work) {
   const stop = new AbortController();
   const working = jobs.process(work, { drain: stop.signal, concurrency: 3 });
@@ -92,6 +99,43 @@ test.each([
   expect(await zk.getText('/node')).toBe('old');
 });
 
+test.each([
+  ['a membership', (zk, id) => group(zk, '/q').join(id, 1)],
+  ['a registration', (zk, id) => services(zk, '/').register({ name: 'q', id })],
+  ['a TTL node', (zk, id) => persistentTtlNode(zk, `/q/${id}`, '', { ttl: 10_000 }).ready],
+])('%s returns once its quota has room again', async (_, open) => {
+  const { server, clock, zk, warnings } = await start({ enforceQuota: true });
+  const other = await server.connect();
+  await createWithQuota(zk, '/q', 3);
+  await open(zk, 'one');
+  server.cutOff(zk);
+  await clock.advance('5m');
+  await other.create('/q/filler/child', '', { parents: 'persistent' });
+  server.heal();
+  await clock.advance('1m');
+  expect(warnings[0]).toContain('QuotaExceeded');
+  await expect(open(zk, 'two')).rejects.toThrow('QuotaExceeded');
+  await other.deleteTree('/q/filler');
+  await clock.advance('3s');
+  expect((await other.children('/q')).children).toEqual(['one']);
+});
+
+test('a node that waits for room rejects a set, and can be closed', async () => {
+  const { clock, zk } = await start({ enforceQuota: true });
+  await createWithQuota(zk, '/q', 3);
+  await zk.create('/q/filler');
+  const node = persistentNode(zk, '/q/node', 'old');
+  await node.ready;
+  await zk.set('/zookeeper/quota/q/zookeeper_limits', 'count=-1,bytes=-1=;countHardLimit=2');
+  await zk.delete('/q/node');
+  await clock.advance('3s');
+  for (const data of ['new', 'old']) await expect(clock.until(node.set(data), '3s')).rejects.toThrow('QuotaExceeded');
+  await node.close();
+  await zk.delete('/q/filler');
+  await clock.advance('3s');
+  expect(await zk.exists('/q/node')).toBeNull();
+});
+
 test('a membership takes the same values as join', async () => {
   const { zk } = await start();
   const membership = await group(zk, '/workers').join('one', { cores: 4 });
@@ -131,11 +175,7 @@ test('a worker passes over an item that it cannot claim', async () => {
 
 test('a queue that has reached a hard count quota can be drained', async () => {
   const { clock, zk } = await start({ enforceQuota: true });
-  await zk.create('/q');
-  await zk.create('/zookeeper/quota/q/zookeeper_limits', 'count=-1,bytes=-1=;countHardLimit=12', {
-    parents: 'persistent',
-  });
-  await zk.create('/zookeeper/quota/q/zookeeper_stats', 'count=0,bytes=0');
+  await createWithQuota(zk, '/q', 12);
   const jobs = queue(zk, '/q');
   for (let n = 0; n < 5; n++) await jobs.put(n);
   await expect(jobs.put(5)).rejects.toThrow('QuotaExceeded');

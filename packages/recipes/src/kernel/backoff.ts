@@ -2,6 +2,7 @@
 
 import { kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import { warnRetrying } from './report.ts';
 import { isRefusal } from './transient.ts';
 import { pause } from './waiter.ts';
 
@@ -32,6 +33,14 @@ export function delayAfter({ clock }: Client, failures: number, options: RetryOp
 
 export const requestRetries: RetryOptions = { retryDelay: 50, maxRetryDelay: 1000 };
 const raceRetries: RetryOptions = { retryDelay: 2, maxRetryDelay: 100 };
+
+const roomPauseMs = 1000;
+
+/** Warns and pauses before background work repeats a write that has met a quota or the limit of the tree. */
+export async function waitForRoom(zk: Client, error: unknown, signal: AbortSignal): Promise<void> {
+  warnRetrying(zk, error);
+  await pause(zk, roomPauseMs, signal);
+}
 
 /** A lost race means that another client made progress, so the first few are retried at once. */
 const promptRacesMax = 10;

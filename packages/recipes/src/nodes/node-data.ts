@@ -1,9 +1,10 @@
 // The data that a persistent node should have, and the data that it has. A refused `set` fails alone: the node goes on
-// with its earlier data.
+// with its earlier data. If there is no room even for that, the node waits for room.
 
 import { ZkError } from '@corral/client/core';
 import type { DataInput } from '@corral/client/core';
 import { copyOf, isData } from '../kernel/data.ts';
+import { lacksRoom } from '../kernel/transient.ts';
 
 export class NodeData {
   #wanted: DataInput;
@@ -43,14 +44,17 @@ export class NodeData {
     this.#written = undefined;
   }
 
-  /** Handles a permanent error of an attempt to write `data`. Throws it if there is no earlier data to go on with. */
-  refused(data: DataInput, error: unknown): void {
-    if (this.#accepted === undefined || data === this.#accepted || !ZkError.is(error) || error.code === 'Aborted')
-      throw error;
-    if (error.ambiguous) this.forget();
-    if (data !== this.#wanted) return;
-    this.#wanted = this.#accepted;
-    this.#refusal = error;
+  /** Handles a refused attempt to write `data`, and says how the node goes on. Throws the error if it cannot. */
+  refused(data: DataInput, error: unknown): 'retry' | 'waitForRoom' {
+    if (this.#accepted === undefined || !ZkError.is(error) || error.code === 'Aborted') throw error;
+    const wasAccepted = data === this.#accepted;
+    if (wasAccepted && !lacksRoom(error)) throw error;
+    if (wasAccepted || error.ambiguous) this.forget();
+    if (data === this.#wanted) {
+      this.#wanted = this.#accepted;
+      this.#refusal = error;
+    }
+    return wasAccepted ? 'waitForRoom' : 'retry';
   }
 
   /** For `Notifier.each`: has a result when the node is up to date, and throws if the wanted data is refused first. */

@@ -3,7 +3,7 @@
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, CreateMode, DataInput, Stat, Codec } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
-import { Backoff } from '../kernel/backoff.ts';
+import { Backoff, waitForRoom } from '../kernel/backoff.ts';
 import { closeInTime, closingOnce } from '../kernel/cleanup.ts';
 import { isData } from '../kernel/data.ts';
 import { ConflictError } from '../kernel/errors.ts';
@@ -176,14 +176,14 @@ export class PersistentNode<T = never> implements AsyncDisposable {
 
   async #keep(stat: Stat, signal: AbortSignal): Promise<boolean> {
     if (this.#data.isCurrent) return true;
-    await this.#write((data) => this.#zk.set(this.#path, data, { pin: stat.ephemeralOwner, signal }));
+    await this.#write(signal, (data) => this.#zk.set(this.#path, data, { pin: stat.ephemeralOwner, signal }));
     return false;
   }
 
   async #create(signal: AbortSignal): Promise<void> {
     const { acl = 'open' } = this.#options;
     const options = { mode: 'ephemeral', acl, parents: 'container', parentsAcl: acl, signal } as const;
-    await this.#write(async (data) => {
+    await this.#write(signal, async (data) => {
       const { stat } = await this.#zk.create(this.#path, data, options);
       this.#sessions.add(stat.ephemeralOwner);
     });
@@ -192,13 +192,13 @@ export class PersistentNode<T = never> implements AsyncDisposable {
   async #replace({ version }: Stat, signal: AbortSignal): Promise<void> {
     const { acl = 'open' } = this.#options;
     const tx = this.#zk.multi().delete(this.#path, { version });
-    await this.#write(async (data) => {
+    await this.#write(signal, async (data) => {
       const [, { stat }] = await tx.create(this.#path, data, { mode: 'ephemeral', acl }).commit({ signal });
       this.#sessions.add(stat.ephemeralOwner);
     });
   }
 
-  async #write(send: (data: DataInput) => Promise<unknown>): Promise<void> {
+  async #write(signal: AbortSignal, send: (data: DataInput) => Promise<unknown>): Promise<void> {
     const { wanted, written } = this.#data;
     // Before the write, whose reply may be lost.
     if (this.#zk.session !== null) this.#sessions.add(this.#zk.session.id);
@@ -208,9 +208,10 @@ export class PersistentNode<T = never> implements AsyncDisposable {
       this.#data.wrote(wanted);
     } catch (error) {
       if (isTransient(error) || isRace(error)) throw error;
-      this.#data.refused(wanted, error);
+      const next = this.#data.refused(wanted, error);
       if (written !== undefined) this.#data.wrote(written);
       this.#task.notifier.notify();
+      if (next === 'waitForRoom') await waitForRoom(this.#zk, error, signal);
     }
   }
 

@@ -5,6 +5,7 @@
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, DataInput } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
+import { waitForRoom } from '../kernel/backoff.ts';
 import { closeInTime, closingOnce } from '../kernel/cleanup.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
@@ -97,7 +98,9 @@ export class PersistentTtlNode implements AsyncDisposable {
       await retry(this.#zk, () => this.#keep(data, waiter.signal), waiter.signal);
       this.#data.wrote(data);
     } catch (error) {
-      this.#data.refused(data, error);
+      const next = this.#data.refused(data, error);
+      this.#task.notifier.notify();
+      if (next === 'waitForRoom') await waitForRoom(this.#zk, error, waiter.signal);
       // The TTL was not refreshed either.
       waiter.notify();
     }

@@ -3,12 +3,11 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Data } from '@corral/client/core';
-import { delayAfter, requestRetries } from '../kernel/backoff.ts';
+import { delayAfter, requestRetries, waitForRoom } from '../kernel/backoff.ts';
 import { WatchedChildren } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
-import { warnRetrying } from '../kernel/report.ts';
 import { isRace, isTransient, lacksRoom } from '../kernel/transient.ts';
-import { Waiter, abortable, pause } from '../kernel/waiter.ts';
+import { Waiter, abortable } from '../kernel/waiter.ts';
 import { Backlog } from './backlog.ts';
 import type { Candidate } from './backlog.ts';
 import { claimItem } from './claim.ts';
@@ -18,7 +17,6 @@ import type { Claim, QueueContext } from './claim.ts';
 const spreadMax = 100;
 const spreadPerConflict = 4;
 const spreadDecay = 0.98;
-const roomPauseMs = 1000;
 
 export class Consumer implements AsyncDisposable {
   readonly #context: QueueContext;
@@ -104,8 +102,7 @@ export class Consumer implements AsyncDisposable {
       if (ZkError.is(error, 'NoNode') && this.#parked.has(name)) await layout.create(zk, acl, this.#waiter);
     } else if (lacksRoom(error)) {
       // Only consumers make room, so they must not end.
-      warnRetrying(zk, error);
-      await pause(zk, roomPauseMs, this.#waiter.signal);
+      await waitForRoom(zk, error, this.#waiter.signal);
     } else if (!isTransient(error)) throw error;
   }
 
