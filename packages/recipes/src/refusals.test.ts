@@ -136,6 +136,21 @@ test('a node that waits for room rejects a set, and can be closed', async () => 
   expect(await zk.exists('/q/node')).toBeNull();
 });
 
+test('a registration forgets a refused update, also one that its caller has given up', async () => {
+  const { clock, zk } = await start();
+  const registration = await services(zk, '/s').register({ name: 'pay', id: 'one', payload: 'old' });
+  const tooLarge = { payload: 'x'.repeat(5000) };
+  await expect(registration.update(tooLarge)).rejects.toThrow('TooLarge');
+  expect(registration.instance.payload).toBe('old');
+  const stop = new AbortController();
+  const givenUp = registration.update(tooLarge, { signal: stop.signal });
+  stop.abort(new Error('given up'));
+  await expect(givenUp).rejects.toThrow('given up');
+  await clock.advance('1s');
+  await Promise.all([registration.update({ enabled: false }), registration.update({ port: 1 })]);
+  expect(JSON.parse(await zk.getText('/s/pay/one'))).toMatchObject({ payload: 'old', enabled: false, port: 1 });
+});
+
 test('a membership takes the same values as join', async () => {
   const { zk } = await start();
   const membership = await group(zk, '/workers').join('one', { cores: 4 });

@@ -2,7 +2,7 @@
 // Spring Cloud ZooKeeper and Dubbo, which build on it.
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
-import type { Client } from '@corral/client/core';
+import type { Client, DataInput } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
@@ -91,14 +91,19 @@ export class Registration<P> implements AsyncDisposable {
   readonly #node: PersistentNode;
   /** The payload classes that the service had at registration. */
   readonly #classes: ReadonlySet<string>;
-  /** As the caller described it, without the fields that its format derives. */
-  #instance: ServiceInstance<P>;
+  /** By their encoded data. The node decides which one applies, because it drops data that is refused. */
+  readonly #descriptions = new Map<DataInput, ServiceInstance<P>>();
 
   /** @internal */
   constructor(node: PersistentNode, instance: ServiceInstance<P>, classes: ReadonlySet<string>) {
     this.#classes = classes;
     this.#node = node;
-    this.#instance = instance;
+    this.#descriptions.set(node.wanted, instance);
+  }
+
+  /** As the caller described it, without the fields that its format derives. */
+  get #instance(): ServiceInstance<P> {
+    return this.#descriptions.get(this.#node.wanted)!;
   }
 
   /** The instance as other processes see it. */
@@ -116,7 +121,10 @@ export class Registration<P> implements AsyncDisposable {
     const stored = toStored(instance);
     const data = encodeInstance(stored);
     warnOfConflicts(parentOf(this.#node.path), stored, this.#classes);
-    this.#instance = instance;
+    for (const earlier of this.#descriptions.keys()) {
+      if (!this.#node.mayKeep(earlier)) this.#descriptions.delete(earlier);
+    }
+    this.#descriptions.set(data, instance);
     await this.#node.set(data, options);
   }
 

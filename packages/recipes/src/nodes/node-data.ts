@@ -26,6 +26,10 @@ export class NodeData {
     return this.#written;
   }
 
+  get accepted(): DataInput | undefined {
+    return this.#accepted;
+  }
+
   get isCurrent(): boolean {
     return this.#written === this.#wanted;
   }

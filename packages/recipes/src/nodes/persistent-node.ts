@@ -55,6 +55,8 @@ export class PersistentNode<T = never> implements AsyncDisposable {
   #isNamed: boolean;
   readonly #codec: Pick<Codec<T>, 'encode'> | undefined;
   readonly #data: NodeData;
+  /** Data of the last write, which may be in flight. */
+  #sent: DataInput | undefined;
 
   /** @internal */
   constructor(zk: Client, path: string, data: DataInput, options: PersistentNodeOptions = {}, codec?: Codec<T>) {
@@ -85,6 +87,16 @@ export class PersistentNode<T = never> implements AsyncDisposable {
   /** True if the node exists, as far as this client knows. */
   get exists(): boolean {
     return this.#data.written !== undefined;
+  }
+
+  /** @internal The data that the node should have. It goes back to earlier data if a `set` is refused. */
+  get wanted(): DataInput {
+    return this.#data.wanted;
+  }
+
+  /** @internal True if `wanted` is this data, or can go back to it. */
+  mayKeep(data: DataInput): boolean {
+    return data === this.#data.wanted || data === this.#data.accepted || data === this.#sent;
   }
 
   /**
@@ -203,6 +215,7 @@ export class PersistentNode<T = never> implements AsyncDisposable {
     // Before the write, whose reply may be lost.
     if (this.#zk.session !== null) this.#sessions.add(this.#zk.session.id);
     this.#data.forget();
+    this.#sent = wanted;
     try {
       await send(wanted);
       this.#data.wrote(wanted);
