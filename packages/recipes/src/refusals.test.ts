@@ -71,6 +71,18 @@ test('without an offline queue, no view or wait begins during an outage', async 
   await expect(barrier(zk, '/b').wait()).rejects.toThrow('ConnectionLoss');
 });
 
+test('without an offline queue, verify does not confirm a lock that no server has confirmed', async () => {
+  const { server, clock, zk } = await start();
+  const holder = await server.connect({ offlineQueue: false });
+  const held = await lock(holder, '/l').acquire();
+  server.dropConnection(holder);
+  server.cutOff(holder);
+  await zk.delete(held.path);
+  await clock.advance('1s');
+  expect([holder.state, held.state]).toEqual(['suspended', 'held']);
+  expect(await clock.until(held.verify(), '1m')).toBe(false);
+});
+
 test('a view that has failed for good warns, rejects, and keeps its last list', async () => {
   const { server, clock, zk, warnings } = await start();
   const registration = await services(zk, '/services').register({ name: 'pay', id: 'one' });
