@@ -72,11 +72,13 @@ describe.each(Object.entries(subjects))('%s', (name, subject) => {
 
   it.each(sampled(Object.entries(losses)))('takes no return on the signal of %s for success', async (_, lose) => {
     let [calls, hasGivenUp] = [0, false];
+    // A delete from the callback's own context would release the lock.
+    const loseFromOutside = AsyncResource.bind(lose);
     const work: Work = async (given) => {
       const signal = signalOf(given);
       if (calls++ > 0) return;
       const aborted = signal === undefined ? [] : [once(signal, 'abort')];
-      await lose();
+      await loseFromOutside();
       await Promise.race([...aborted, sleep(20_000)]);
       hasGivenUp = signal?.aborted === true;
       if (signal !== undefined && name !== 'lease') expect(hasGivenUp).toBe(true);
