@@ -14,8 +14,6 @@ import { timeShare } from '../util/time-share.ts';
 const intervalMs = { usual: 2000, afterError: 60_000 };
 /** Pauses fall between rounds, because an open log would keep its space after a purge. */
 const busyRoundMs = 50;
-/** A thread that is this busy has no time to spare, so its rounds are this far apart. */
-const loaded = { utilization: 0.4, intervalMs: 30_000 };
 
 /** Returns a function that stops the indexing. */
 export function startIndexing(host: EngineHost, logger: Logger): () => void {
@@ -38,7 +36,7 @@ class Indexing {
   async run(logger: Logger): Promise<void> {
     for (let ms = intervalMs.usual; ;) {
       try {
-        await this.#pause(ms);
+        await timeShare.defer(ms, (stepMs) => sleep(stepMs, undefined, { signal: this.#signal, ref: false }));
         const began = performance.now();
         const isBehind = this.#host.engine.isServing && !(await this.#round());
         ms = isBehind ? timeShare.deferralMs(performance.now() - began) : intervalMs.usual;
@@ -47,15 +45,6 @@ class Indexing {
         logger.warn({ error: String(error) }, 'a transaction log could not be indexed, so history searches are slower');
         ms = intervalMs.afterError;
       }
-    }
-  }
-
-  async #pause(ms: number): Promise<void> {
-    const latest = performance.now() + loaded.intervalMs;
-    for (let stepMs = ms; performance.now() < latest; stepMs = intervalMs.usual) {
-      const before = performance.eventLoopUtilization();
-      await sleep(stepMs, undefined, { signal: this.#signal, ref: false });
-      if (timeShare.isIdle || performance.eventLoopUtilization(before).utilization < loaded.utilization) return;
     }
   }
 
