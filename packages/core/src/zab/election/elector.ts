@@ -1,6 +1,6 @@
 // Wires up a member's leader election, its connections on the election port, and the operator overrides.
 
-import { formatZxid, zxidNone } from '@corral/protocol';
+import { formatZxid, zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import type { EnsembleHost } from '../../contract/effects.ts';
 import { epochStart } from '../history.ts';
@@ -97,6 +97,7 @@ export class Elector {
       isLooking: () => this.election.isLooking,
       isConnected: (other) => this.mesh.isConnected(other),
       isGrowing: () => this.#census.isGrowing,
+      hasSeenData: () => this.#seen.isMissingFrom({ zxid: zxidZero, peerEpoch: 0 }),
       look: () => this.look(),
     });
   }

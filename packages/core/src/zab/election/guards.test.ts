@@ -99,3 +99,11 @@ test('a configuration from an unknown server counts once an operator has accepte
   node.now({ kind: 'acceptConfig', version: 0x100000001 });
   expect(cluster.elect().connect().children('/')).toContain('a');
 });
+
+test('a new ensemble that cannot reach its first leader reports no voter with data', () => {
+  const cluster = new MemoryCluster(3);
+  for (const sid of cluster.nodes.keys()) cluster.blocked.add(sid);
+  waiting(cluster).pass(30_000);
+  expect(cluster.leader).toBeUndefined();
+  expect([...cluster.nodes.values()].map((node) => logged(node, 'a voter with data'))).toEqual([0, 0, 0]);
+});

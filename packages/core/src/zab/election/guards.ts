@@ -36,6 +36,8 @@ export interface GuardsOptions {
   readonly isConnected: (sid: number) => boolean;
   /** True while an ensemble of one gets more voters. */
   readonly isGrowing: () => boolean;
+  /** True if a voter has announced data. One that has only elected a leader may still be empty. */
+  readonly hasSeenData: () => boolean;
   /** Offers a newer configuration to this server. Returns true if it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
   /** Restarts the election. */
@@ -108,7 +110,7 @@ export class Guards {
       if (isNew) return isObserver ? offers : [...offers, newEnsemble(missing)];
       return [...offers, { ...noVote(vote.reason), ...(!hasData && growth) }];
     }
-    if (!hasData && !isNew && quorums.isVoter(options.sid)) offers.push(awaitsData);
+    if (!hasData && !isNew && this.#o.hasSeenData() && quorums.isVoter(options.sid)) offers.push(awaitsData);
     const recent = this.#local.now < this.#uncounted.until ? this.#uncounted.sids : [];
     const uncounted = quorums.voters.filter(
       (sid) => recent.includes(sid) || (this.#o.isConnected(sid) && this.#lastReceived.get(sid)?.zxid === zxidNone),
