@@ -10,3 +10,7 @@ test.each([
   connection.send(new Uint8Array(200_000));
   expect(connection.backlog).toBe(backlog);
 });
+
+test('a socket that has already closed has an unknown address', () => {
+  expect(new PeerConnection(1, new Socket().destroy()).address).toBe('unknown');
+});

@@ -27,7 +27,9 @@ export class PeerConnection implements PeerLink {
   constructor(id: number, socket: Socket) {
     this.id = id;
     this.socket = socket;
-    this.address = formatHostPort({ host: plainAddress(socket.remoteAddress ?? ''), port: socket.remotePort ?? 0 });
+    const { remoteAddress: host, remotePort: port = 0 } = socket;
+    // A socket that the peer has already reset has no address.
+    this.address = host === undefined ? 'unknown' : formatHostPort({ host: plainAddress(host), port });
     this.#descriptor = descriptorOf(socket);
   }
 

@@ -211,6 +211,8 @@ export class PeerNetwork {
 
   #refuse(port: PeerPort, accepted: Socket, address: string): void {
     accepted.destroy();
+    // A connection that was already reset has no address, and may have been a member's.
+    if (address === '') return;
     this.strangersRefused++;
     this.#warnRateLimited(
       port,

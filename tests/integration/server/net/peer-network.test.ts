@@ -1,5 +1,6 @@
 // Admission at the quorum and election ports, with real sockets: allowlist, connection limits and log lines.
 
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -42,7 +43,7 @@ async function listening(known: PeerAllowlist) {
     socket.resume();
     return socket;
   };
-  return { network, recorded, refusals, call };
+  return { network, port, recorded, refusals, call };
 }
 
 const resolver = (lookup: (done: NameCallback) => void): NameResolver =>
@@ -74,6 +75,18 @@ it('closes unknown peers without reading, counts them, and logs advice once', as
   expect(refusals).toEqual([
     expect.stringMatching(/^127\.0\.0\.1 is not the address of a member.*quorum\.allowedAddresses$/),
   ]);
+});
+
+it('does not report a member that resets its connection while this server is paused', async () => {
+  const known = new PeerAllowlist([]);
+  known.setMembers(['127.0.0.1']);
+  const { network, port, call, recorded, refusals } = await listening(known);
+  const reset = `const socket = require('node:net').connect(${port}, '127.0.0.1', () => socket.resetAndDestroy())`;
+  execFileSync(process.execPath, ['-e', reset]);
+  await call();
+  await awaitEvent(recorded, 'received 5');
+  expect(refusals).toEqual([]);
+  expect(network.strangersRefused).toBe(0);
 });
 
 it('connections that wait for DNS do not use up the slots of members', async () => {
