@@ -265,8 +265,9 @@ export class CorralServer {
     const opened = await Promise.allSettled(opening); // if one fails, the others still open
     for (const one of opened) if (one.status === 'fulfilled' && one.value !== undefined) this.#admin.push(one.value);
     const [admin] = opened;
+    // `new URL` would reject an IPv6 address with a zone.
     if (this.config.adminPort === 0 && admin.status === 'fulfilled' && admin.value !== undefined)
-      this.facts.assignedPorts.adminPort = Number(new URL(admin.value.url).port);
+      this.facts.assignedPorts.adminPort = Number(admin.value.url.split(':').at(-1));
     const failed = opened.find(({ status }) => status === 'rejected');
     if (failed?.status === 'rejected') throw failed.reason;
     return this.#admin.map(({ url }) => url);
