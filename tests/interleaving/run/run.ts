@@ -21,14 +21,20 @@ export const patienceMs = 400_000;
 /** An ensemble costs several times as much as a standalone server. */
 const ensembleShare = 0.1;
 
+/** A server would draw its own seed, which sets the backoff of its connections to other members. */
+const seededOptions: Platform['coreOptions'] = (settings, start) => {
+  const options = coreOptions(settings, start);
+  return { ...options, replica: { ...options.replica, seed: start.sid } };
+};
+
 /** Parsing the settings would take a twelfth of a run. All servers first start at the same time. */
 const firstOptions = new Map<string, CoreOptions>();
 const platform: Platform = {
   warn: console.warn,
   coreOptions(settings, start) {
-    if (start.startedAt !== startAt.getTime()) return coreOptions(settings, start);
+    if (start.startedAt !== startAt.getTime()) return seededOptions(settings, start);
     const key = JSON.stringify([settings, start.sid]);
-    if (!firstOptions.has(key)) firstOptions.set(key, coreOptions(settings, start));
+    if (!firstOptions.has(key)) firstOptions.set(key, seededOptions(settings, start));
     return firstOptions.get(key)!;
   },
 };
