@@ -53,6 +53,7 @@ export class Claim {
   /** Resolves when the item is acknowledged, returned or lost. */
   readonly settled: Promise<void>;
   #isSettled = false;
+  #isAcknowledged = false;
   #outcome: Promise<void> | null = null;
 
   constructor(context: QueueContext, item: StoredItem, own: OwnNode) {
@@ -83,7 +84,15 @@ export class Claim {
     return this.interrupt.isAborted && this.context.ackAfterAbort !== true;
   }
 
+  throwIfLost(): void {
+    this.hold.throwIfLost();
+    // Another consumer can get a returned item before the response arrives.
+    if (this.#outcome !== null && !this.#isAcknowledged)
+      throw new LostError(this.hold.path, 'released', 'its item is being returned to the queue');
+  }
+
   ack(): Promise<void> {
+    this.#isAcknowledged ||= this.#outcome === null;
     return this.#finish(() => this.#commit((tx) => removeItem(tx, this.context, this.item), 'removed'));
   }
 

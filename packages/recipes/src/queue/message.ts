@@ -54,7 +54,7 @@ export class Message<T> {
   }
   /** Throws a LostError unless this process still has the item. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
-    this.#claim.hold.throwIfLost();
+    this.#claim.throwIfLost();
   }
   /** Makes a transaction conditional: it fails unless this process still has the item. */
   guard: Hold['guard'] = (tx) => {

@@ -36,6 +36,21 @@ describe('a stop', () => {
     expect(errors.map(String)).toEqual([expect.stringContaining('stopTimeout of 25000 ms')]);
   });
 
+  it.each(['stopTimeout', 'break'])('by %s fails throwIfLost before the return is confirmed', async (how) => {
+    await jobs.put('a');
+    const { signal, controller, server } = stage;
+    const messages = queue(stage.zk, '/q', { onError, stopTimeout: 10 }).consume({ signal, concurrency: 2 });
+    const message = (await messages.next()).value as Message<unknown>;
+    message.throwIfLost();
+    server.faults.inject({ op: 'delete', path: '/q/taken/*', when: 'afterApply', do: { delay: 1000 } });
+    if (how === 'stopTimeout') controller.abort();
+    const ended = how === 'break' ? messages.return(undefined) : messages.next();
+    await stage.until(sleep(100));
+    expect(await queue(stage.other, '/q').peek()).toMatchObject([{ taken: false }]);
+    expect(() => message.throwIfLost()).toThrow('returned to the queue');
+    await stage.until(ended);
+  });
+
   it.each(['process', 'consume'])('of %s takes back the attempt of a claim in flight', async (method) => {
     await jobs.put('a');
     const { signal, controller, server } = stage;
