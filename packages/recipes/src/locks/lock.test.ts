@@ -249,6 +249,16 @@ describe('a read/write lock', () => {
     await write.release();
   });
 
+  it('ends a write lock whose downgrade is aborted before the response', async () => {
+    const write = await rwLock(stage.zk, '/rw').acquireWrite();
+    stage.server.faults.inject({ op: 'delete', path: '/rw/*', when: 'afterApply', do: { delay: 1000 } });
+    await expect(stage.until(write.downgrade({ signal: stage.limited(50) }))).rejects.toThrow();
+    const read = await stage.until(rwLock(stage.other, '/rw').acquireRead());
+    expect(write.signal.aborted).toBe(true);
+    await read.release();
+    await stage.until(rwLock(stage.other, '/rw').runWrite(() => undefined));
+  });
+
   it('downgrades without letting a waiting writer in', async () => {
     const { zk, other } = stage;
     const write = await rwLock(zk, '/rw').acquireWrite();

@@ -72,6 +72,8 @@ export class HeldWrite extends Hold {
       // The downgrade may commit after an abort, or before a refused retry. Nobody holds the read-lock node then.
       const drop = (): void => abandon(this.#zk, node);
       replaced.then(drop, drop);
+      // Readers may get in before the response arrives.
+      if (this.state === 'releasing') this.abandon();
       throw error;
     });
     const read = new Hold(this.#zk, node, this.#options);

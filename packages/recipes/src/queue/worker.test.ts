@@ -36,7 +36,7 @@ describe('a stop', () => {
     expect(errors.map(String)).toEqual([expect.stringContaining('stopTimeout of 25000 ms')]);
   });
 
-  it.each(['stopTimeout', 'break'])('by %s fails throwIfLost before the return is confirmed', async (how) => {
+  it.each(['stopTimeout', 'break'])('by %s shows the job its loss before the return is confirmed', async (how) => {
     await jobs.put('a');
     const { signal, controller, server } = stage;
     const messages = queue(stage.zk, '/q', { onError, stopTimeout: 10 }).consume({ signal, concurrency: 2 });
@@ -48,7 +48,9 @@ describe('a stop', () => {
     await stage.until(sleep(100));
     expect(await queue(stage.other, '/q').peek()).toMatchObject([{ taken: false }]);
     expect(() => message.throwIfLost()).toThrow('returned to the queue');
+    expect(message.signal.aborted).toBe(true);
     await stage.until(ended);
+    expect(await jobs.peek()).toMatchObject([{ attempts: how === 'break' ? 1 : 0 }]);
   });
 
   it.each(['process', 'consume'])('of %s takes back the attempt of a claim in flight', async (method) => {

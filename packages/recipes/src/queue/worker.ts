@@ -189,6 +189,8 @@ export class Worker<T> {
       if (job.claim.outcome !== null) continue;
       this.#running.delete(job);
       void this.#track(isStopped ? job.claim.release() : job.message.nack());
+      // Only now, because an interrupted attempt would not count.
+      job.claim.interrupt.abort(() => new LostError(job.claim.hold.path, 'released'));
     }
   }
 
