@@ -25,6 +25,7 @@ it.each([
   ['a leader holds a large proposal that it has not sent yet', 46004262],
   ['a leader that succeeds itself applies its history before its currentEpoch is durable', 226480355],
   ['an observer needs a snapshot after a handover', 226483757],
+  ['a slow learner receives one transaction between each commit and the check of its lag', 86853067],
 ])('no rule breaks when %s', (_, seed) => {
   expect(runSeed(seed).verdict, reproduction(seed)).toBe('pass');
 });
