@@ -114,3 +114,12 @@ test('a DIFF is too long for Apache beyond 20,000 transactions, unless the snaps
   expect(isDiffTooLongForApache(history, z(1, 1), 1000)).toBe(true);
   expect(isDiffTooLongForApache(history, z(1, 1), 1_000_000)).toBe(false);
 });
+
+test('a large transaction that a learner has received does not count toward its lag', () => {
+  const history = historyOf(z(1, 0));
+  for (const [at, size] of [900, 10, 10].entries())
+    history.append({ zxid: z(1, at + 1), payload: new Uint8Array(size) });
+  expect(history.exceedsAfter(z(1, 0), 919)).toBe(true);
+  expect(history.exceedsAfter(z(1, 1), 20)).toBe(false);
+  expect(history.exceedsAfter(z(1, 1), 19)).toBe(true);
+});

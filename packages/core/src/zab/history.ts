@@ -148,6 +148,15 @@ export class History {
     return this.bytes * (1 - this.indexAfter(zxid) / Math.max(1, this.length));
   }
 
+  /** True if the entries after `zxid` take more than `bytesMax`. It counts only if the estimate is that high. */
+  exceedsAfter(zxid: Zxid, bytesMax: number): boolean {
+    if (this.bytesAfter(zxid) <= bytesMax) return false;
+    const first = this.indexAfter(zxid);
+    let { bytes } = this;
+    for (let index = 0; index < first && bytes > bytesMax; index++) bytes -= this.at(index)!.payload.length;
+    return bytes > bytesMax;
+  }
+
   /** The highest zxid of this history that is at most `zxid`, which may be past its end or between two epochs. */
   floor(zxid: Zxid): Zxid {
     if (zxid >= this.last) return this.last;

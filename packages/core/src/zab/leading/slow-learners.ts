@@ -39,6 +39,6 @@ function whyHoldsTooMuch(learner: LearnerProgress, parts: RoleParts): string | u
     return learner.link.backlog - bytesInFlight > limit ? `send backlog exceeds ${limit} bytes` : undefined;
   }
   const limit = pinnedBytesMax(options, isDiffTooLong(learner, parts) ? 0 : app.treeBytes);
-  if (history.bytesAfter(learner.cursor) - bytesInFlight <= limit) return undefined;
+  if (!history.exceedsAfter(learner.cursor, limit + bytesInFlight)) return undefined;
   return `synchronization is more than ${limit} bytes behind: the learner's link or disk is slower than the writes`;
 }
