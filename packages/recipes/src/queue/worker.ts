@@ -185,13 +185,13 @@ export class Worker<T> {
   /** The loop was left in its body. That fails all open messages; during a stop, it returns only the body's own. */
   #leave(current: Job<T>): void {
     const isStopped = this.#stop.signal.aborted;
-    for (const job of isStopped ? [current] : [...this.#running.keys()]) {
-      if (job.claim.outcome !== null) continue;
+    const open = (isStopped ? [current] : [...this.#running.keys()]).filter(({ claim }) => claim.outcome === null);
+    for (const job of open) {
       this.#running.delete(job);
       void this.#track(isStopped ? job.claim.release() : job.message.nack());
-      // Only now, because an interrupted attempt would not count.
-      job.claim.interrupt.abort(() => new LostError(job.claim.hold.path, 'released'));
     }
+    // Only now, because an interrupted attempt would not count.
+    for (const { claim } of open) claim.interrupt.abort(() => new LostError(claim.hold.path, 'released'));
   }
 
   #beginStop(reason?: unknown): void {
