@@ -44,15 +44,18 @@ describe.each(isFull ? ['corral', 'apache'] : [kindUnderTest])('on %s', (kind) =
       );
 
     const nodes = await count('znode');
-    await call(calls / 4);
-    const heap = heapUsed();
-    await call((calls * 3) / 4);
+    // A WeakMap's table grows with the calls between two collections, so each reading follows the same number.
+    const heaps: number[] = [];
+    for (let quarter = 0; quarter < 4; quarter++) {
+      await call(calls / 4);
+      heaps.push(heapUsed());
+    }
     await zk.sync('/');
     expect((await count('znode')) - nodes).toBeLessThanOrEqual(nodesPerCallerMax * callers);
     const receipts = name.startsWith('queue') ? callers : 0;
     await eventually(async () => expect([await count('ephemerals'), await count('watch')]).toEqual([receipts, 0]), {
       timeoutMs: 30_000,
     });
-    if (isFull) expect(heapUsed() - heap).toBeLessThan(heapGrowthMax);
+    if (isFull) expect(heapUsed() - heaps[0]!).toBeLessThan(heapGrowthMax);
   });
 });
