@@ -7,6 +7,7 @@ import { beforeAll, expect } from 'vitest';
 import { npmInstall } from '../harness/install.ts';
 import { run } from '../harness/process.ts';
 import { commitWorkTree } from './git/repository.ts';
+import { npmSettings } from './npm-settings.ts';
 import { releaseOfNode } from './one-file/build.ts';
 
 export const npmVersions = [12, 11, 10];
@@ -60,7 +61,8 @@ export class User {
     cpSync(npm, this.path('node/lib/node_modules/npm'), { recursive: true, verbatimSymlinks: true });
     for (const name of ['npm', 'npx'])
       symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, this.path('node/bin', name));
-    const machine = (await run('npm', ['config', 'get', 'registry', 'cafile'])).match(/^(registry|cafile)=.*/gm)!;
+    const { registry, cafile } = await npmSettings();
+    const machine = [`registry=${registry}`, ...(cafile === undefined ? [] : [`cafile=${cafile}`])];
     const quiet = ['audit=false', 'fund=false', 'update-notifier=false'];
     writeFileSync(this.path('.npmrc'), `${[...machine, ...quiet].join('\n')}\n`);
   }

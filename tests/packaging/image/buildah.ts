@@ -66,10 +66,10 @@ async function makeImageOfNode(buildah: Buildah): Promise<void> {
   symlinkSync('../lib/npm/bin/npm-cli.js', join(local, 'bin', 'npm'));
   mkdirSync(join(local, 'etc'), { recursive: true });
   const npmrc = join(local, 'etc', 'npmrc');
-  appendFileSync(npmrc, `registry=${await run('npm', ['config', 'get', 'registry'])}cache=/mnt\nprefer-offline=true\n`);
-  const authorities = process.env.NODE_EXTRA_CA_CERTS ?? process.env.SAVED_NODE_EXTRA_CA_CERTS;
-  if (authorities !== undefined && existsSync(authorities)) {
-    copyFileSync(authorities, join(local, 'etc', 'authorities.pem'));
+  const { registry, cafile } = await npmSettings();
+  appendFileSync(npmrc, `registry=${registry}\ncache=/mnt\nprefer-offline=true\n`);
+  if (cafile !== undefined && existsSync(cafile)) {
+    copyFileSync(cafile, join(local, 'etc', 'authorities.pem'));
     appendFileSync(npmrc, 'cafile=/usr/local/etc/authorities.pem\n');
   }
   const working = await buildah('from', 'scratch');
@@ -79,7 +79,7 @@ async function makeImageOfNode(buildah: Buildah): Promise<void> {
 }
 
 async function buildImage(buildah: Buildah): Promise<void> {
-  const cache = (await run('npm', ['config', 'get', 'cache'])).trim();
+  const { cache } = await npmSettings();
   await buildah(
     ...['build', '--isolation', 'chroot', '--format', 'docker', '--pull-never', '--volume', `${cache}:/mnt`],
     ...['--build-arg', 'NODE_IMAGE=localhost/node', '--ignorefile', 'deploy/Dockerfile.dockerignore'],
