@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { aptInstall } from '../../harness/install.ts';
 import { asset, root } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';
+import { npmSettings } from '../npm-settings.ts';
 import { debianRoot, releaseOfNode, scratch } from '../one-file/build.ts';
 import { Engine } from './container.ts';
 import type { ImageConfig } from './container.ts';
