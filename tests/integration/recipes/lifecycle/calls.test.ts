@@ -56,6 +56,6 @@ describe.each(isFull ? ['corral', 'apache'] : [kindUnderTest])('on %s', (kind) =
     await eventually(async () => expect([await count('ephemerals'), await count('watch')]).toEqual([receipts, 0]), {
       timeoutMs: 30_000,
     });
-    if (isFull) expect(heapUsed() - heaps[0]!).toBeLessThan(heapGrowthMax);
+    if (isFull) expect(heapUsed() - heaps[0]).toBeLessThan(heapGrowthMax);
   });
 });
