@@ -3,8 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkError, connect } from '@corral/client';
-import type { WatchListener } from '@corral/client';
-import type { Client } from '@corral/client';
+import type { Client, WatchListener } from '@corral/client';
 import { LostError, doubleBarrier, election, lock, queue } from '@corral/recipes';
 import type { DoubleBarrier, Entered, Queue } from '@corral/recipes';
 import { stackOf } from '../../harness/errors.ts';
@@ -32,15 +31,16 @@ function reportError(error: unknown): void {
   report({ kind: 'complaint', text: stackOf(error) });
 }
 
-async function run({ contenders, ...rest }: Work): Promise<void> {
-  await Promise.all(contenders.map((contender) => contend({ ...contender, ...rest })));
+async function run({ contenders, servers, sessionTimeout, parties }: Work): Promise<void> {
+  const clients = await Promise.all(contenders.map(() => connect(servers, { sessionTimeout })));
+  reportWakeUps(Object.getPrototypeOf(clients[0]) as { get: Get });
+  await Promise.all(contenders.map((contender, at) => contend(clients[at], contender, parties)));
 }
 
-type Contender = Work['contenders'][number] & Omit<Work, 'contenders'>;
+type Contender = Work['contenders'][number];
+type Get = (this: Client, path: string, options?: { watch?: WatchListener }) => Promise<unknown>;
 
-async function contend({ id, group, servers, sessionTimeout, parties }: Contender): Promise<void> {
-  const zk = await connect(servers, { sessionTimeout });
-  reportWakeUps(zk);
+async function contend(zk: Client, { id, group }: Contender, parties: number): Promise<void> {
   const jobs = queue<string>(zk, '/soak/queue', { maxAttempts: 1000, maxItems: 100_000 });
   const members = doubleBarrier(zk, `/soak/barrier-${group}`, { parties });
   await Promise.all([
@@ -72,27 +72,20 @@ async function again(work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Reports every deletion that wakes a waiter. Scopes are patched too, because recipes wait through one. */
-function reportWakeUps(zk: Client): void {
-  const scope = zk.scope.bind(zk);
-  zk.scope = (...args) => {
-    const inner = scope(...args);
-    reportWakeUps(inner);
-    return inner;
-  };
-  const get = zk.get.bind(zk) as (path: string, options?: { watch?: WatchListener }) => Promise<never>;
-  const reporting = (path: string, options?: { watch?: WatchListener }) => {
-    if (options?.watch === undefined || !/^\/soak\/(lock|election)\//.test(path)) return get(path, options);
+/** Reports every deletion that wakes a waiter. It patches the class, because recipes wait through scopes of their own. */
+function reportWakeUps(methods: { get: Get }): void {
+  const { get } = methods;
+  methods.get = function (path, options) {
+    if (options?.watch === undefined || !/^\/soak\/(lock|election)\//.test(path)) return get.call(this, path, options);
     // Ignore a watch restored from an expired session: its waiter has rejoined the queue by then.
-    const session = zk.session?.id;
+    const session = this.session?.id;
     const { watch: inner } = options;
     const watch: WatchListener = (event) => {
-      if (event.type === 'deleted' && zk.session?.id === session) report({ kind: 'woken', path });
+      if (event.type === 'deleted' && this.session?.id === session) report({ kind: 'woken', path });
       inner(event);
     };
-    return get(path, { ...options, watch });
+    return get.call(this, path, { ...options, watch });
   };
-  zk.get = reporting as Client['get'];
 }
 
 async function writeTwice(
