@@ -53,6 +53,17 @@ describe('a stop', () => {
     expect(await jobs.peek()).toMatchObject([{ attempts: how === 'break' ? 1 : 0 }]);
   });
 
+  it('by break returns every open job, even if an abort listener acknowledges another', async () => {
+    await jobs.putAll(['a', 'b']);
+    const messages = jobs.consume({ concurrency: 3 });
+    const first = (await messages.next()).value as Message<unknown>;
+    const second = (await messages.next()).value as Message<unknown>;
+    first.signal.addEventListener('abort', () => void second.ack().catch(onError));
+    await stage.until(messages.return(undefined));
+    expect(first.signal.aborted).toBe(true);
+    expect(await jobs.peek()).toMatchObject(['a', 'b'].map((value) => ({ value, attempts: 1, taken: false })));
+  });
+
   it.each(['process', 'consume'])('of %s takes back the attempt of a claim in flight', async (method) => {
     await jobs.put('a');
     const { signal, controller, server } = stage;
