@@ -15,6 +15,18 @@ describe('a summary', () => {
     expect([summary.count, summary.sum, summary.min, summary.max, summary.average]).toEqual([3, 12, 1, 7, 4]);
   });
 
+  it('keeps its percentiles after 2^32 equal values, also the recent ones', () => {
+    const summary = new Summary();
+    summary.record(0, 2 ** 32 - 1);
+    for (let step = 0; step < 5; step++) summary.advanceWindow();
+    summary.record(0, 3);
+    summary.record(900);
+    const sum = new Summary();
+    sum.addDifference(summary, new Summary());
+    expect([summary.percentile(0.99), summary.recentPercentile(0.5), sum.percentile(0.99)]).toEqual([0, 0, 0]);
+    expect(summary.countUpTo(0)).toBe(2 ** 32 + 2);
+  });
+
   it('answers percentiles that are never too small and at most a sixteenth too large', () => {
     fc.assert(
       fc.property(

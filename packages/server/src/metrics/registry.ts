@@ -60,16 +60,16 @@ export class Summary {
   sum = 0;
   #min = Infinity;
   #max = -Infinity;
-  #buckets: Uint32Array | undefined;
+  #buckets: Float64Array | undefined;
   /** Copies of the buckets taken every `quantileWindow.stepMs`, oldest first, for recent percentiles. */
-  readonly #earlier: Uint32Array[] = [];
+  readonly #earlier: Float64Array[] = [];
 
   record(value: number, times = 1): void {
     this.count += times;
     this.sum += value * times;
     if (value < this.#min) this.#min = value;
     if (value > this.#max) this.#max = value;
-    this.#buckets ??= new Uint32Array(bucketCount);
+    this.#buckets ??= new Float64Array(bucketCount);
     const bucket = bucketOf(value);
     this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + times;
   }
@@ -99,7 +99,7 @@ export class Summary {
     if (this.#buckets !== undefined) this.#earlier.push(this.#buckets.slice());
     if (this.#earlier.length > quantileWindow.steps) this.#earlier.shift();
   }
-  #valueAt(rank: number, buckets: Uint32Array): number {
+  #valueAt(rank: number, buckets: Float64Array): number {
     let left = rank;
     for (let bucket = 0; bucket < bucketCount; bucket++) {
       left -= buckets[bucket];
@@ -114,7 +114,7 @@ export class Summary {
   /** Adds the values recorded in `now` since its copy `before`. Minimum and maximum cover all of `now`. */
   addDifference(now: Summary, before: Summary): void {
     if (now.#buckets === undefined) return;
-    this.#buckets ??= new Uint32Array(bucketCount);
+    this.#buckets ??= new Float64Array(bucketCount);
     for (let bucket = 0; bucket < bucketCount; bucket++)
       this.#buckets[bucket] += now.#buckets[bucket] - (before.#buckets?.[bucket] ?? 0);
     this.count += now.count - before.count;
