@@ -1,6 +1,9 @@
 // One znode on its way between the tree and a snapshot file. Both sides reuse a single object for millions of nodes, so
 // the fields are only valid until the next one.
 
+/** The id of the open ACL, which has no entry in the ACL table. */
+export const openAclId: number = -1;
+
 export class SnapshotNode {
   /** Memory that holds path and data. */
   bytes: Uint8Array = new Uint8Array(0);
@@ -12,7 +15,7 @@ export class SnapshotNode {
   dataStart = 0;
   dataLength = -1;
   /** Key into the snapshot's ACL table; -1 is world:anyone with all permissions. */
-  aclId = -1;
+  aclId: number = openAclId;
   czxid = 0;
   mzxid = 0;
   ctime = 0;

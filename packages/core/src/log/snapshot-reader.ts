@@ -7,6 +7,7 @@ import { adler32 } from '@corral/protocol';
 import { SnapshotNode } from './snapshot-node.ts';
 import { nodeTailBytes, snapshotHeaderBytes, snapshotMagic, streamSignature } from './snapshot-writer.ts';
 import type { SnapshotForm } from './snapshot-writer.ts';
+import { wholeAclIds } from './truncated-acl-ids.ts';
 
 export interface SnapshotSink {
   session(id: SessionId, timeoutMs: number): void;
@@ -56,6 +57,9 @@ export class SnapshotReader {
   #sessions = 0;
   #nodes = 0;
   #bytes = 0;
+  /** The ids of the ACL table, while it is read. */
+  readonly #aclIds: number[] = [];
+  #wholeAclIds = new Map<number, number>();
 
   constructor(sink: SnapshotSink, form: SnapshotForm = 'file') {
     this.#sink = sink;
@@ -190,12 +194,14 @@ export class SnapshotReader {
 
   #acl(): boolean {
     if (this.#left === 0) {
+      this.#wholeAclIds = wholeAclIds(this.#aclIds.splice(0));
       this.#part = 'nodes';
       return true;
     }
     if (!this.#aclIsHere()) return false;
     const r = new JuteReader(this.#buffer, this.#at, this.#end, fieldBytesMax);
     const id = r.longNumber();
+    this.#aclIds.push(id);
     this.#sink.acl(id, records.aclVector.read(r) ?? []);
     this.#at = r.at;
     this.#left -= 1;
@@ -262,7 +268,8 @@ export class SnapshotReader {
 
   #readTail(node: SnapshotNode, at: number): void {
     const numbers = this.#numbers;
-    node.aclId = longAt(numbers, at);
+    const aclId = longAt(numbers, at);
+    node.aclId = this.#wholeAclIds.size === 0 ? aclId : (this.#wholeAclIds.get(aclId) ?? aclId);
     node.czxid = longAt(numbers, at + 8);
     node.mzxid = longAt(numbers, at + 16);
     node.ctime = longAt(numbers, at + 24);

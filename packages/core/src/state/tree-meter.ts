@@ -45,15 +45,13 @@ export class TreeMeter implements RecoveryTarget {
   }
 
   node({ bytes, pathStart, pathEnd, dataLength, aclId }: SnapshotNode): void {
-    this.#acls.expect(aclId);
-    this.#acls.retain(aclId);
     const at = this.#slotOf(bytes, pathStart, pathEnd);
     this.#setSize(at, nodeBytes + pathEnd - pathStart + Math.max(0, dataLength));
-    this.#setAcl(at, aclId);
+    this.#setAcl(at, this.#acls.acquireStored(aclId));
   }
 
   snapshotDone(): void {
-    this.#acls.dropUnused();
+    this.#acls.finishLoading();
   }
 
   txn(header: TxnHeader, txn: Txn): void {

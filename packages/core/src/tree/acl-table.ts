@@ -1,13 +1,14 @@
 // Deduplicated, reference-counted ACLs. Nodes refer to them by id, as in snapshots. The open ACL is -1 and has no
-// entry. Ids are never reused, so that a snapshot in progress can resolve them later.
+// entry. A node has 32 bits for the id, and a snapshot 64. So loading renumbers the ACLs, and free ids are reused. A
+// snapshot in progress is not affected: it has copied the table, and gets each node as it was at that time.
 
 import type { Acl } from '@corral/protocol';
 import { ProtocolError, isOpenAcl, openAcl } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
+import { openAclId } from '../log/snapshot-node.ts';
 import { aclBytes } from './tree-size.ts';
 
-export const openAclId = -1;
-const idMax = 0x7fffffff;
+export { openAclId };
 
 interface Entry {
   readonly acl: readonly Acl[];
@@ -20,11 +21,15 @@ const isSame = (a: readonly Acl[], b: readonly Acl[]): boolean =>
   a.every(({ perms, id }, at) => perms === b[at].perms && id.id === b[at].id.id && id.scheme === b[at].id.scheme);
 
 export class AclTable {
-  readonly #byId = new Map<number, Entry>();
+  /** Ids start at 1, as Apache's do. */
+  readonly #byId: (Entry | undefined)[] = [undefined];
+  readonly #free: number[] = [];
   readonly #byKey = new Map<string, number>();
   /** Spares a delete from building the key of a stored ACL, which may have thousands of entries. */
   readonly #keys = new Map<readonly Acl[], string>();
-  #lastId = 0;
+  /** The id for each id of the snapshot, while that is loaded. */
+  readonly #loaded = new Map<number, number>();
+  #hasKeptAll = true;
   readonly #expected = new Set<number>();
   /** Most writes in a row have the same ACL, and comparing it is much cheaper than building its key. */
   #last: Pick<Entry, 'acl' | 'key'> = { acl: [], key: '[]' };
@@ -42,93 +47,100 @@ export class AclTable {
 
   referencesOf(key: string): number {
     const id = this.#byKey.get(key);
-    return id === undefined ? 0 : this.#byId.get(id)!.references;
+    return id === undefined ? 0 : this.#byId[id]!.references;
   }
 
   get(id: number): readonly Acl[] {
-    return id === openAclId ? openAcl : this.#byId.get(id)!.acl;
-  }
-
-  has(id: number): boolean {
-    return id === openAclId || this.#byId.has(id);
+    return id === openAclId ? openAcl : this.#byId[id]!.acl;
   }
 
   /** Returns the id of an ACL, and adds a reference to it. */
   acquire(acl: readonly Acl[]): number {
     if (acl === openAcl || isOpenAcl(acl)) return openAclId;
     const key = this.keyOf(acl);
-    const known = this.#byKey.get(key);
-    if (known !== undefined) {
-      this.#byId.get(known)!.references++;
-      return known;
-    }
-    const id = ++this.#lastId;
-    this.#add(id, acl, key, 1);
+    const id = this.#byKey.get(key) ?? this.#add(acl, key);
+    this.#byId[id]!.references++;
     return id;
-  }
-
-  /** Increments the reference count of an existing ACL. */
-  retain(id: number): void {
-    if (id === openAclId) return;
-    const entry = this.#byId.get(id);
-    invariant(entry !== undefined, 'the ACL id of a node must be in the ACL table');
-    entry.references++;
   }
 
   release(id: number): void {
     if (id === openAclId) return;
-    const entry = this.#byId.get(id);
+    const entry = this.#byId[id];
     invariant(entry !== undefined, 'an ACL must stay in the ACL table while a node refers to it');
     if (--entry.references > 0) return;
-    this.#byId.delete(id);
+    this.#byId[id] = undefined;
+    this.#free.push(id);
+    this.#hasKeptAll = false;
+    this.#expected.delete(id);
     this.#keys.delete(entry.acl);
     this.bytes -= aclBytes(entry.acl);
     if (this.#byKey.get(entry.key) === id) this.#byKey.delete(entry.key);
   }
 
-  /** Adds an ACL from a snapshot, without references yet. */
-  load(id: number, acl: readonly Acl[]): void {
-    this.#add(id, acl, this.keyOf(acl), 0);
-    this.#lastId = Math.max(this.#lastId, id);
+  /** Adds an ACL from a snapshot, without references yet. Returns its id in this table. */
+  load(storedId: number, acl: readonly Acl[]): number {
+    const id = this.#add(acl, this.keyOf(acl));
+    this.#loaded.set(storedId, id);
+    return id;
+  }
+
+  /** Like `acquire`, for the id that a node has in the snapshot. Throws ProtocolError if that is invalid. */
+  acquireStored(storedId: number): number {
+    if (storedId === openAclId) return openAclId;
+    const id = this.#loaded.get(storedId) ?? this.#expect(storedId);
+    this.#byId[id]!.references++;
+    return id;
   }
 
   /**
-   * Ensures that the ACL id of a snapshot node exists. Apache writes the ACL table before the nodes, so a node created
-   * in between may have an ACL that only the log contains. Until that is replayed, the node denies all access.
+   * Apache writes the ACL table before the nodes, so a node created in between may have an ACL that only the log
+   * contains. Until that is replayed, the node denies all access.
    */
-  expect(id: number): void {
-    if (this.has(id)) return;
-    if (!(id > 0 && id <= idMax))
-      throw new ProtocolError(`invalid ACL id ${id} in the snapshot: expected 1 to ${idMax}`);
-    this.load(id, []);
+  #expect(storedId: number): number {
+    if (storedId <= 0) throw new ProtocolError(`invalid ACL id ${storedId} in the snapshot: its ACL table lacks it`);
+    const id = this.load(storedId, []);
     this.#expected.add(id);
+    return id;
   }
 
   /** Number of nodes whose ACL was in neither the snapshot nor the log. */
   get missing(): number {
     let nodes = 0;
-    for (const id of this.#expected) nodes += this.#byId.get(id)?.references ?? 0;
+    for (const id of this.#expected) nodes += this.#byId[id]!.references;
     return nodes;
   }
 
-  /** Drops entries that no loaded node uses. */
-  dropUnused(): void {
-    for (const [id, entry] of this.#byId) if (entry.references === 0) this.release(id);
+  /** Call after the last node of a snapshot. Drops entries that no node uses. */
+  finishLoading(): void {
+    for (const [storedId, id] of this.#loaded) {
+      if (storedId > this.#loaded.size) this.#hasKeptAll = false;
+      if (this.#byId[id]!.references === 0) this.release(id);
+    }
+    this.#loaded.clear();
   }
 
-  /** Number of ACLs ever added. It equals the length of `entries` until one is removed. */
-  get added(): number {
-    return this.#lastId;
+  /** Number of ACLs in the table. */
+  get size(): number {
+    return this.#byId.length - 1 - this.#free.length;
+  }
+
+  /** False once an ACL was removed. A gap in the snapshot's ids counts too, because Apache's snapshots are fuzzy. */
+  get hasKeptAll(): boolean {
+    return this.#hasKeptAll;
   }
 
   entries(): [id: number, acl: readonly Acl[]][] {
-    return [...this.#byId].map(([id, entry]) => [id, entry.acl]);
+    const entries: [number, readonly Acl[]][] = [];
+    for (const [id, entry] of this.#byId.entries()) if (entry !== undefined) entries.push([id, entry.acl]);
+    return entries;
   }
 
-  #add(id: number, acl: readonly Acl[], key: string, references: number): void {
-    this.#byId.set(id, { acl, key, references });
+  #add(acl: readonly Acl[], key: string): number {
+    const id = this.#free.pop() ?? this.#byId.length;
+    this.#byId[id] = { acl, key, references: 0 };
     this.#byKey.set(key, id);
     this.#keys.set(acl, key);
     this.bytes += aclBytes(acl);
+    return id;
   }
 }

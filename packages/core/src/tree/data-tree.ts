@@ -301,10 +301,8 @@ export class DataTree extends ReadView {
    * ACL id or a duplicate path.
    */
   loadNode(from: SnapshotNode): void {
-    const node = this.#loader.load(from);
+    const node = this.#loader.load(from, this.acls.acquireStored(from.aclId));
     this.dataBytes += from.pathEnd - from.pathStart + Math.max(0, from.dataLength);
-    this.acls.expect(from.aclId);
-    this.acls.retain(from.aclId);
     if ((from.ownerHigh | from.ownerLow) !== 0) this.#index(node);
     this.digest.loaded(node, from, this.#loader.viewOf(from.bytes));
   }
@@ -317,7 +315,7 @@ export class DataTree extends ReadView {
   /** Call after the last node of a snapshot. */
   finishLoading(): void {
     this.#loader.finish();
-    this.acls.dropUnused();
+    this.acls.finishLoading();
     this.ensureConfigNode();
   }
 }

@@ -23,7 +23,7 @@ export class NodeLoader {
   }
 
   /** Adds a snapshot node and returns its index. Path lookups miss it until `list` is called. Throws ProtocolError. */
-  load(from: SnapshotNode): number {
+  load(from: SnapshotNode, aclId: number): number {
     const n = this.#nodes;
     const { bytes, pathStart, pathEnd, dataLength } = from;
     if (n.mustList) this.list();
@@ -47,7 +47,7 @@ export class NodeLoader {
     ints[i + int.aversion] = from.aversion;
     ints[i + int.ownerHigh] = from.ownerHigh;
     ints[i + int.ownerLow] = from.ownerLow;
-    ints[i + int.aclId] = from.aclId;
+    ints[i + int.aclId] = aclId;
     return node;
   }
 

@@ -75,7 +75,7 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
     permissions.allows(acl, perms.read, own) &&
     (acl.every(({ id }) => id.scheme !== 'digest') || permissions.allows(acl, perms.admin, own));
   const passesAcls =
-    seesWhole(closedAcl) || (tree.acls.added <= listsMax && tree.acls.entries().every(([, acl]) => seesWhole(acl)));
+    seesWhole(closedAcl) || (tree.acls.size <= listsMax && tree.acls.entries().every(([, acl]) => seesWhole(acl)));
   // Access rules hide nothing from a caller that manages them: it could grant itself everything anyway.
   if (passesAcls && isAdmitted(view, own) && access.mayRead(own, accessPath)) return undefined;
   return 'a backup would show nodes or password hashes that this caller may not read; log in as the super user';

@@ -24,11 +24,9 @@ export class TreeEvidence {
     const allows = (acl: readonly Acl[]): boolean => permissions.allows(acl, perms.read, identities);
     this.#isSuper = identities.some(({ scheme }) => scheme === 'super');
     this.#restoredAt = restoredAt;
-    if (state instanceof RestoredState && tree.acls.added <= listsMax) {
-      const lists = tree.acls.entries();
-      if (lists.length === tree.acls.added && lists.every(([, acl]) => allows(acl)))
-        this.#listsKnownAfter = Math.max(state.snapshotZxid, restoredAt);
-    }
+    const { acls } = tree;
+    const allowsAll = acls.hasKeptAll && acls.size <= listsMax && acls.entries().every(([, acl]) => allows(acl));
+    if (allowsAll && state instanceof RestoredState) this.#listsKnownAfter = Math.max(state.snapshotZxid, restoredAt);
     this.openAfter = allows(closedAcl) ? -1 : this.#listsKnownAfter;
     this.lastClosing = Math.min(this.openAfter, tree.lastZxid, Math.max(restoredAt, this.#aclsSameAfter()));
   }
