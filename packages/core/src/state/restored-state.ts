@@ -2,6 +2,7 @@
 
 import { digestVersion, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
+import { isEpochStart } from '../base/continuity.ts';
 import type { Entry } from '../contract/effects.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
@@ -85,11 +86,17 @@ export class RestoredState extends State implements RecoveryTarget {
     this.apply(header, txn);
     this.#loading?.(this.tree.sizeBytes);
     this.tree.memory.slice(); // or a replay could need far more memory than the writes did
-    if (this.#entriesKept > 0 && payload !== undefined) this.#remember({ zxid: header.zxid, payload: payload.slice() });
-    else this.base = header.zxid;
+    // Zab cannot send a standalone server's transaction with counter 0, so a learner that lacks it needs a SNAP.
+    if (this.#entriesKept === 0 || payload === undefined || isEpochStart(header.zxid)) this.#forgetUpTo(header.zxid);
+    else this.#remember({ zxid: header.zxid, payload: payload.slice() });
     if (digest?.version !== digestVersion || header.zxid < this.comparableFrom) return;
     this.hasDiverged = digest.value !== this.tree.digest.value;
     if (this.hasDiverged) this.digestMismatches++;
+  }
+
+  #forgetUpTo(zxid: Zxid): void {
+    this.base = zxid;
+    if (this.entries.length > 0) this.entries.length = this.#entryBytes = 0;
   }
 
   /** Exceeds the limits for a while, so that the cost of trimming is amortized. The newest entry always stays. */

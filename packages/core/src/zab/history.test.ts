@@ -1,7 +1,7 @@
 import { zxidOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { History, follows, isEpochStart } from './history.ts';
+import { History, followsInZab, isEpochStart } from './history.ts';
 import { isDiffTooLongForApache, planSync } from './leading/sync-plan.ts';
 
 const payload = (): Uint8Array => new Uint8Array(10);
@@ -16,12 +16,13 @@ function historyOf(base: Zxid, ...zxids: Zxid[]): History {
 const z = zxidOf;
 
 test('zxids are dense inside an epoch and an epoch starts at one', () => {
-  expect(follows(z(1, 2), z(1, 1))).toBe(true);
-  expect(follows(z(1, 3), z(1, 1))).toBe(false);
-  expect(follows(z(2, 1), z(1, 7))).toBe(true);
-  expect(follows(z(2, 2), z(1, 7))).toBe(false);
-  expect(follows(z(1, 1), z(2, 1))).toBe(false);
-  expect(follows(z(0, 1), z(0, 0))).toBe(true);
+  expect(followsInZab(z(1, 2), z(1, 1))).toBe(true);
+  expect(followsInZab(z(1, 3), z(1, 1))).toBe(false);
+  expect(followsInZab(z(2, 1), z(1, 7))).toBe(true);
+  expect(followsInZab(z(2, 2), z(1, 7))).toBe(false);
+  expect(followsInZab(z(1, 1), z(2, 1))).toBe(false);
+  expect(followsInZab(z(0, 1), z(0, 0))).toBe(true);
+  expect(followsInZab(z(2, 0), z(1, 2 ** 32 - 1))).toBe(false);
   expect(isEpochStart(z(3, 0)) && !isEpochStart(z(3, 1))).toBe(true);
 });
 

@@ -6,10 +6,10 @@ import type { Zxid } from '@corral/protocol';
 import type { Entry } from '../contract/effects.ts';
 import { beginningOf } from '../base/beginning.ts';
 import { invariant } from '../base/invariant.ts';
-import { follows, isEpochStart } from '../base/continuity.ts';
+import { followsInZab, isEpochStart } from '../base/continuity.ts';
 import { EntryRing } from './entry-ring.ts';
 
-export { follows, isEpochStart };
+export { followsInZab, isEpochStart };
 
 export interface HistoryLimits {
   /** Number of recent transactions to keep in memory. Only committed ones are evicted. */
@@ -113,7 +113,7 @@ export class History {
 
   append(entry: Entry): void {
     const { zxid } = entry;
-    invariant(follows(zxid, this.last), 'an appended zxid must directly follow the last one', {
+    invariant(followsInZab(zxid, this.last), 'an appended zxid must directly follow the last one', {
       zxid,
       last: this.last,
     });

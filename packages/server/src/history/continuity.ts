@@ -44,7 +44,8 @@ export async function gapBetween(
 }
 
 async function losesEndOfEpoch(archive: Archive, last: number, first: number): Promise<boolean> {
-  const [record, base] = [await txnAt(archive, last), archive.snapshots.find(({ zxid }) => zxid === last)];
+  const base = archive.snapshots.find(({ zxid }) => zxid === last);
+  const record = base !== undefined && isEpochStart(last) ? undefined : await txnAt(archive, last);
   if (record === undefined && base === undefined) return true;
   const before = record === undefined ? await digestOf(base!) : record.digest;
   const next = await txnAt(archive, first);
@@ -66,7 +67,7 @@ export async function runAfter(archive: Archive, zxid: number): Promise<Run | un
 }
 
 export async function recordAt(archive: Archive, zxid: number): Promise<LogRecord | undefined> {
-  const run = isEpochStart(zxid) ? undefined : await runAfter(archive, zxid - 1);
+  const run = zxid === 0 ? undefined : await runAfter(archive, zxid - 1);
   return run && recordsOf({ ...run, first: zxid, last: zxid }).at(0);
 }
 

@@ -1,6 +1,5 @@
 // Reads from the history what an undo or a restore has to achieve. plan.ts compares that with the live tree.
 
-import { isEpochStart } from '@corral/core/storage';
 import type { Txn } from '@corral/core';
 import { formatZxid, systemPaths } from '@corral/protocol';
 import { HistoryError } from './archive.ts';
@@ -107,11 +106,11 @@ async function revertedSince(archive: Archive, revisions: readonly Revision[]): 
 async function txnAt(archive: Archive, zxid: number): Promise<{ txn: Txn; previous: number }> {
   await zxidAt(archive, { zxid });
   const base = archive.snapshots.findLast((snapshot) => snapshot.zxid < zxid);
-  if (isEpochStart(zxid))
-    throw new HistoryError('notFound', `${formatZxid(zxid)} is the start of an epoch, not a transaction`);
   if (base === undefined)
     throw new HistoryError('notFound', `the state before ${formatZxid(zxid)} is before the retained history`);
   const walk = new LogWalk(archive, base.zxid, zxid);
   await walk.run(() => true);
+  if (walk.zxid !== zxid)
+    throw new HistoryError('notFound', `${formatZxid(zxid)} is the start of an epoch, not a transaction`);
   return { txn: walk.decode().txn, previous: walk.previous };
 }

@@ -110,9 +110,10 @@ export async function readPage(server: Source, after?: Zxid, selection?: Selecti
     ? [zxidIn(headers, server, 'covers_first'), zxidIn(headers, server, 'covers_last')]
     : records.map(({ zxid }) => zxid);
   const covered = ends.length === 0 ? undefined : { first: ends[0], last: ends.at(-1)! };
+  // A selection covers consecutive zxids, which on a standalone server may run on into the next epoch.
   const isInOrder = (zxid: Zxid, at: number): boolean =>
     isSelected && at > 0
-      ? zxid >= ends[0] && epochOf(zxid) === epochOf(ends[0])
+      ? zxid >= ends[0] && epochOf(zxid) <= epochOf(ends[0]) + 1
       : follows(zxid, ends[at - 1] ?? after ?? Infinity);
   if (!ends.every(isInOrder)) throw failure(server, 'the transactions that the server sent are not in order of zxid');
   const isLeader = ['leader', 'standalone'].includes(headers.get('mode') ?? '');

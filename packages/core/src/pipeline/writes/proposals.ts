@@ -9,13 +9,13 @@ import {
   formatEnsembleConfig,
   formatZxid,
   limits,
-  nextZxid,
   opcodes,
   perms,
   records,
   systemPaths,
 } from '@corral/protocol';
 import type { EnsembleConfig, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
+import { nextTxnZxid } from '../../base/continuity.ts';
 import type { Room } from '../../acl/permissions.ts';
 import type { Identity } from '../../acl/schemes.ts';
 import { invariant } from '../../base/invariant.ts';
@@ -260,7 +260,7 @@ export class Proposals {
   }
 
   #prepareReconfiguration(by: Requester, body: JuteReader): Txn | number {
-    const config = planReconfiguration(this.#ctx, this.#leading, by, body, nextZxid(this.#lastProposed));
+    const config = planReconfiguration(this.#ctx, this.#leading, by, body, nextTxnZxid(this.#lastProposed));
     if (typeof config === 'number') return config;
     this.#reconfiguration = config;
     const data = encodeText(formatEnsembleConfig(config));
@@ -271,7 +271,7 @@ export class Proposals {
 
   #begin(): void {
     this.#admittedAt = this.#ctx.host.probe?.stamp?.('admitted') ?? 0;
-    this.#ctx.outstanding.begin(nextZxid(this.#lastProposed), this.#ctx.wall);
+    this.#ctx.outstanding.begin(nextTxnZxid(this.#lastProposed), this.#ctx.wall);
   }
 
   #submit(
@@ -282,7 +282,7 @@ export class Proposals {
     txn: Txn,
     partOpcodes?: readonly number[],
   ): void {
-    const zxid = nextZxid(this.#lastProposed);
+    const zxid = nextTxnZxid(this.#lastProposed);
     this.#lastProposed = zxid;
     const { wall, now, outstanding } = this.#ctx;
     const header = { clientId, cxid: xid, zxid, time: wall };

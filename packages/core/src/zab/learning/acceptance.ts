@@ -5,7 +5,7 @@ import { ProtocolError, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { newestConfigIn } from '../configuration.ts';
-import { follows } from '../history.ts';
+import { followsInZab } from '../history.ts';
 import type { MemberState } from '../member-state.ts';
 import { pendingBytesMax, proposedBytesMax } from '../queue-limits.ts';
 import type { RoleParts } from '../role-parts.ts';
@@ -69,7 +69,7 @@ export class Acceptance {
     const { app, disk, node } = this.#parts;
     const { history } = this.#local;
     const { last } = history;
-    if (!follows(zxid, last))
+    if (!followsInZab(zxid, last))
       throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow the last zxid ${formatZxid(last)}`);
     const config = app.check(zxid, data);
     const before = config && newestConfigIn(history, app);
