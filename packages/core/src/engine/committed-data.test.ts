@@ -1,5 +1,6 @@
 // No election or synchronization discards committed data: it is served, or kept in a directory of its own.
 
+import type { Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
 import { history, logOf, snapshotOf } from '../log/testing/sample.ts';
 import type { ClusterNode, MemoryCluster } from '../testing/memory-cluster.ts';
@@ -30,19 +31,30 @@ function expectKept(node: ClusterNode, path: string, isTail = false) {
   );
 }
 
+/** Transactions after a snapshot at `base`, with consecutive zxids as Apache's standalone server gives them. */
+function writeStandaloneData({ files }: ClusterNode, base: number, count = 5): void {
+  const records = history(count).map(({ header, txn }) => ({
+    header: { ...header, zxid: (base + header.zxid) as Zxid },
+    txn,
+  }));
+  files.writeDurably(`/data/snapshot.${base.toString(16)}`, snapshotOf(base, []));
+  files.writeDurably(`/data/log.${(base + 1).toString(16)}`, logOf(records));
+}
+
 /** Server 1 has standalone data, and the others are empty. */
-function growing(isDeclaredNew: boolean) {
+function growing(isDeclaredNew: boolean, base = 0) {
   const cluster = stoppedCluster(3);
-  cluster.node(1).files.writeDurably('/data/snapshot.0', snapshotOf(0, []));
-  cluster.node(1).files.writeDurably('/data/log.1', logOf(history(5)));
+  writeStandaloneData(cluster.node(1), base);
   if (isDeclaredNew)
     for (const sid of [2, 3]) cluster.node(sid).files.writeDurably('/data/initialize', new Uint8Array());
   return cluster;
 }
 
-describe.each(sampled([false, true]))('a standalone server grows to three (initialize: %s)', (isDeclaredNew) => {
+const growths = [0, 2 ** 32 - 3].flatMap((base) => sampled([false, true]).map((isNew) => [base, isNew] as const));
+
+describe.each(growths)('a standalone server grows to three (from zxid %i, initialize: %s)', (base, isDeclaredNew) => {
   test('the empty servers wait for its quorum port, also after a restart', () => {
-    const cluster = growing(isDeclaredNew);
+    const cluster = growing(isDeclaredNew, base);
     cluster.blocked.add(1);
     cluster.start();
     cluster.pass(60_000);
@@ -60,7 +72,7 @@ describe.each(sampled([false, true]))('a standalone server grows to three (initi
 
   test('all servers stop after any step', () => {
     for (let steps = 0, isDone = false; !isDone; steps++) {
-      const cluster = growing(isDeclaredNew);
+      const cluster = growing(isDeclaredNew, base);
       cluster.start();
       for (let step = 0; step < steps; step++) {
         if (cluster.advance()) continue;
@@ -73,6 +85,50 @@ describe.each(sampled([false, true]))('a standalone server grows to three (initi
       for (let waits = 0; waits < 60 && !allServe(cluster, '/p4'); waits++) cluster.pass(100);
       expect(allServe(cluster, '/p4'), `after ${steps} steps`).toBe(true);
     }
+  });
+});
+
+describe('a standalone server whose counter has run into the next epoch', () => {
+  const base = 2 ** 32 - 3;
+
+  test.each([2, 3, 4])('synchronizes a copy that ends after %i of its transactions', (count) => {
+    const cluster = growing(false, base);
+    writeStandaloneData(cluster.node(2), base, count);
+    cluster.start();
+    cluster.pass(20_000);
+    expect(allServe(cluster, '/p4')).toBe(true);
+    const { kind } = cluster.node(2).notes.findLast(({ fields }) => fields?.leader && fields.kind)!.fields!;
+    expect(kind).toBe(count === 2 ? 'SNAP' : 'DIFF');
+  });
+
+  test.each([0, 1, 8])('keeps its data if a new ensemble has used the same epoch for %i writes', (writes) => {
+    const cluster = growing(true, base);
+    cluster.start(2, 3);
+    cluster.elect();
+    if (writes > 0) create(cluster, ...Array.from({ length: writes }, (_, i) => `/later${i}`));
+    cluster.start(1);
+    cluster.pass(20_000);
+    const digests = [...cluster.nodes.values()].map(({ member, zab }) => zab.isServing && member.state.tree.digest.value);
+    expect(new Set(digests).size).toBe(1);
+    const old = cluster.node(1);
+    expect(serves(old, '/p4') || asideDirs(old).some((dir) => holds(old, dir, '/p4'))).toBe(true);
+  });
+
+  test.each([
+    ['a restored backup', [['snapshot.500000007', snapshotOf(5 * 2 ** 32 + 7, [])]]],
+    [
+      "a copy of a member's log",
+      [
+        ['snapshot.0', snapshotOf(0, [])],
+        ['log.100000001', logOf(history(5, 1))],
+      ],
+    ],
+  ] as const)('is not mistaken for %s, which empty voters do not join by themselves', (_, files) => {
+    const cluster = stoppedCluster(3);
+    for (const [name, bytes] of files) cluster.node(1).files.writeDurably(`/data/${name}`, bytes);
+    cluster.start();
+    cluster.pass(20_000);
+    expect(cluster.leader).toBeUndefined();
   });
 });
 

@@ -101,16 +101,17 @@ export function removeEpochCopies(files: Files, dir: string): void {
 
 /**
  * Reads both epochs and makes them durable: after a power failure, an epoch must not be accepted twice. `isEmpty`:
- * there is no history, and the ensemble was not declared new.
+ * there is no history, and the ensemble was not declared new. `wasStandalone`: a standalone server has logged it.
  *
  * - No epoch file and no copy: the data never belonged to a member. Both are the epoch of the last transaction.
+ *   A standalone server that has used up a counter was that epoch's only voter, so empty voters may join it.
  * - Only acceptedEpoch: the first synchronization was interrupted, so the history is incomplete.
  * - currentEpoch below the epoch of the last transaction: a later synchronization was interrupted. The server keeps the
  *   old epoch, and loses elections against servers that finished.
  *
  * Throws RecoveryRefused if the epochs are inconsistent.
  */
-export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty: boolean): EpochNumbers {
+export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty: boolean, wasStandalone = false): EpochNumbers {
   const inLog = epochOf(lastZxid);
   const found = findEpochs(files, dir);
   const { acceptedFile, currentFile, acceptedCopy } = found;
@@ -137,6 +138,7 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
       writeCopy(files, dir, 'currentEpoch', current);
   } else if (!isEmpty) {
     writeCopy(files, dir, 'currentEpoch', copyMarks.creating);
+    if (wasStandalone && inLog > 0) files.writeDurably(`${dir}/${onlyVoterFile}`, encodeText(String(inLog)));
     writeEpochFile(files, dir, 'acceptedEpoch', accepted);
     writeEpochFile(files, dir, 'currentEpoch', current);
   }

@@ -1,8 +1,8 @@
 // The state as a recovery target: it loads a snapshot, replays the log, and records any anomalies.
 
-import { digestVersion, zxidZero } from '@corral/protocol';
+import { digestVersion, systemPaths, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
-import { isEpochStart } from '../base/continuity.ts';
+import { isEpochStart, nextTxnZxid } from '../base/continuity.ts';
 import type { Entry } from '../contract/effects.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
@@ -37,6 +37,7 @@ export class RestoredState extends State implements RecoveryTarget {
   readonly #entriesKept: number;
   readonly #bytesKept: number;
   #entryBytes = 0;
+  #hasReplayedElection = false;
   readonly #loading: StateOptions['loading'];
   /** First zxid whose digest is comparable. Before it, a fuzzy snapshot may be ahead of the replay. */
   comparableFrom = 0;
@@ -83,6 +84,7 @@ export class RestoredState extends State implements RecoveryTarget {
 
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void {
     if (this.tree.count === 0) this.tree.addSystemNodes(); // a log trusted without a snapshot
+    if (header.zxid > nextTxnZxid(this.tree.lastZxid)) this.#hasReplayedElection = true;
     this.apply(header, txn);
     this.#loading?.(this.tree.sizeBytes);
     this.tree.memory.slice(); // or a replay could need far more memory than the writes did
@@ -92,6 +94,12 @@ export class RestoredState extends State implements RecoveryTarget {
     if (digest?.version !== digestVersion || header.zxid < this.comparableFrom) return;
     this.hasDiverged = digest.value !== this.tree.digest.value;
     if (this.hasDiverged) this.digestMismatches++;
+  }
+
+  /** A member's snapshot holds its configuration, and its log skips zxids at each election. */
+  get showsEnsemble(): boolean {
+    const config = this.tree.find(systemPaths.config);
+    return this.#hasReplayedElection || (config >= 0 && this.tree.dataLength(config) > 0);
   }
 
   #forgetUpTo(zxid: Zxid): void {

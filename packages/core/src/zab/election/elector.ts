@@ -144,7 +144,7 @@ export class Elector {
   look(): void {
     if (this.#census.isUnanimous) this.#acceptSameHistory();
     // A restart forgets the standalone data, so it must not find the ensemble declared new.
-    if (this.#seen.isStandalone && !this.#local.hasData) this.#o.disk.markNoVote();
+    if ((this.#seen.isStandalone || this.#census.isGrowing) && !this.#local.hasData) this.#o.disk.markNoVote();
     this.mesh.configured(this.#local.now);
     this.election.look(this.#local.now);
   }
