@@ -15,6 +15,7 @@ const upgrades = join(root, 'docs/upgrades');
 const pages: Record<string, string[]> = {
   '0.2.md': ['ae08aaa', '8e65f7d', 'f5b74321', '7b7e63eb'],
   '0.3.md': ['66399a5f'],
+  '0.4.md': ['fe03ba82'],
 };
 
 /** Below the introduction, all text but headings is a note. Indented lines belong to the note above them. */

@@ -10,7 +10,7 @@ import type { Contract } from './shapes.ts';
 export const records = asset('tests', 'compat', 'releases', 'test-data');
 export const releases = readdirSync(records).filter((name) => !name.startsWith('.'));
 /** The newest of them. Its own tests judge this build. */
-export const previousRelease = '66399a5f';
+export const previousRelease = 'fe03ba82';
 /** Each check is named after its file in a record. */
 export const checks = [
   'declarations.json',
