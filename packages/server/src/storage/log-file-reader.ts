@@ -24,6 +24,8 @@ export interface LogQuery extends Span {
 const cache = { bytes: 32 << 20, idleMs: 30_000 };
 
 export class LogFileReader {
+  /** The path of a log whose index stays in memory, because it is being built and its file may lag or be missing. */
+  pinned: string | undefined;
   readonly #indexFiles: 'read' | 'write' | 'ignore';
   /** By path, least recently used first. */
   readonly #cached = new Map<string, { readonly index: LogIndex; readonly usedAt: number }>();
@@ -42,13 +44,13 @@ export class LogFileReader {
     }
   }
 
-  /** Indexes a file up to a zxid, as long as `mayContinue` agrees after each step. Returns its blocks. */
-  async index(file: LogFile, upTo: number, mayContinue?: () => boolean): Promise<readonly Block[]> {
+  /** Indexes a file up to a zxid while `mayContinue`, which is told the work of each step, agrees. Returns its blocks. */
+  async index(file: LogFile, upTo: number, mayContinue?: (workMs: number) => boolean): Promise<readonly Block[]> {
     for await (const log of opened(file)) {
       const index = await this.#indexOf(log);
-      while (await index.step(log, upTo)) {
+      for (let before = index.workMs; await index.step(log, upTo); before = index.workMs) {
         if (this.#cached.get(log.path)?.index === index) this.#remember(log, index);
-        if (mayContinue?.() === false) break;
+        if (mayContinue?.(index.workMs - before) === false) break;
       }
       if (this.#indexFiles === 'write') await index.save(log);
       return index.blocks;
@@ -61,6 +63,7 @@ export class LogFileReader {
     let [bytes, count] = [0, 0];
     const oldest = performance.now() - cache.idleMs;
     for (const [path, { index, usedAt }] of [...this.#cached].reverse()) {
+      if (path === this.pinned) continue;
       bytes += index.weight;
       if ((++count > 2 && bytes > cache.bytes) || usedAt < oldest) this.#cached.delete(path);
     }

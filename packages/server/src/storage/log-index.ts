@@ -52,6 +52,8 @@ export class LogIndex {
   readonly blocks: Block[];
   /** Estimated memory in bytes. */
   weight: number;
+  /** The time that indexing has had the thread. */
+  workMs = 0;
   readonly #filter = new FilterBuilder();
   /** Set once all of a finished log is indexed. */
   #stamp: Stamp | undefined;
@@ -124,7 +126,7 @@ export class LogIndex {
     let stop: Stop = 'slice';
     while (stop === 'slice') {
       await timeShare.slice('files');
-      stop = this.#addRecords(plain.subarray(this.#offset - offset), upTo);
+      stop = this.#timed(() => this.#addRecords(plain.subarray(this.#offset - offset), upTo));
     }
     if (stop === 'later' || this.#offset > offset) return;
     // Unless the next record is known to be durable, these bytes may be a write in flight.
@@ -134,6 +136,13 @@ export class LogIndex {
     if (this.#offset > offset || !log.isFinished) return;
     this.#seal();
     this.#stamp = { size: log.stats.size, mtimeMs: log.stats.mtimeMs };
+  }
+
+  #timed<T>(work: () => T): T {
+    const began = performance.now();
+    const result = work();
+    this.workMs += performance.now() - began;
+    return result;
   }
 
   #addRecords(bytes: Uint8Array, upTo: number): Stop {
@@ -163,7 +172,7 @@ export class LogIndex {
     const read = (at: number, length: number): Uint8Array =>
       at < offset ? logFileHeader() : new Uint8Array(bytes.subarray(at - offset, at - offset + length));
     const scanner = new LogScanner({ size: offset + bytes.length, read }, offset);
-    if (scanner.next() !== undefined) return;
+    if (this.#timed(() => scanner.next()) !== undefined) return;
     const { ending } = scanner;
     if (ending.kind !== 'damaged') return;
     if (this.blocks.at(-1)?.offset !== offset) this.#begin(Math.max(log.zxid, this.#last + 1), 0).filter = noRecords;

@@ -87,25 +87,6 @@ test.each([
   expect(loop.bulkMs / loop.now).toBeCloseTo(expected, 2);
 });
 
-test.each([
-  { load: 'a light load', utilization: 0.3, expectedMs: 1000 },
-  { load: 'a heavy load', utilization: 0.5, expectedMs: 31_000 },
-  { load: 'a heavy load that eases', utilization: 1, easesAt: 9000, expectedMs: 11_000 },
-  { load: 'work without requests', utilization: 1, hasRequests: false, expectedMs: 1000 },
-])('beside $load, a deferral of a second takes $expectedMs ms', async (row) => {
-  const { utilization, easesAt = Infinity, hasRequests = true, expectedMs } = row;
-  const loop = { now: 0, idleMs: 0 };
-  const sleep = async (ms: number) => {
-    await setImmediate();
-    loop.idleMs += loop.now < easesAt ? ms * (1 - utilization) : ms;
-    loop.now += ms;
-    if (hasRequests) share.requested(loop.now);
-  };
-  const share = new TimeShare({ now: () => loop.now, idleMs: () => loop.idleMs, turn: setImmediate, sleep });
-  await share.defer(1000, sleep);
-  expect(loop.now).toBe(expectedMs);
-});
-
 test('a long burst of handshakes speeds up, and does not hold up other lanes', async () => {
   const { loop, work } = loopWith(0.1);
   const burst = Promise.all(Array.from({ length: 2000 }, () => work('handshakes', 1, 3)));

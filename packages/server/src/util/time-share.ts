@@ -32,8 +32,6 @@ const quietMs = 3;
 const newConnectionMs = 1000;
 /** Deferred work pauses for a multiple of each step's duration, until no request has arrived for `idleMs`. */
 const deferral = { factor: 19, pauseMsMax: 2000, idleMs: 250 };
-/** A thread that is this busy has no time to spare, so deferred work pauses longer. */
-const loaded = { utilization: 0.4, checkMs: 2000, pauseMsMax: 30_000 };
 
 interface Waiter {
   readonly since: number;
@@ -81,19 +79,6 @@ export class TimeShare {
   /** The pause of work that no client waits for, after a step that took `stepMs`. */
   deferralMs(stepMs: number): number {
     return this.isIdle ? 0 : Math.min(deferral.factor * stepMs, deferral.pauseMsMax);
-  }
-
-  /** Pauses deferred work for `ms`, or longer while the thread is loaded. The caller's `sleep` may abort the pause. */
-  async defer(ms: number, sleep: LoopClock['sleep']): Promise<void> {
-    const clock = this.#clock;
-    const latest = clock.now() + loaded.pauseMsMax;
-    for (let stepMs = ms; clock.now() < latest; stepMs = loaded.checkMs) {
-      const began = clock.now();
-      const idleBefore = clock.idleMs();
-      await sleep(stepMs);
-      const utilization = 1 - (clock.idleMs() - idleBefore) / (clock.now() - began);
-      if (this.isIdle || utilization < loaded.utilization) return;
-    }
   }
 
   /** Resolves when the caller may do a piece of work. Everything up to its next I/O or `slice` is charged. */
