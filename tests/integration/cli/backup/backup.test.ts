@@ -314,7 +314,7 @@ describe('retention', () => {
       for (let isDone = false; !isDone;) {
         let removals = 0;
         const remove = (key: string) => (removals++ === 0 ? store.remove(key) : Promise.reject(new Error('killed')));
-        const pruning = prune({ ...store, remove }, await readCatalog(store), 0, Date.parse(start));
+        const pruning = prune(await readCatalog({ ...store, remove }), 0, Date.parse(start));
         isDone = await pruning.then(Boolean, async () => sleep(20, false));
         for (const [value, time] of points.slice(at)) expect(await scene.restoredValue('--time', time)).toBe(value);
       }
@@ -356,7 +356,7 @@ describe('after a signal', () => {
     await store.put('chain-a/part', Uint8Array.of(1));
     expect(await store.get('chain-a/part')).toHaveLength(1);
     await store.remove('chain-a/part');
-    expect(await store.list()).toEqual([]);
+    expect(await store.directories()).toEqual([]);
   });
 
   it('a run does not begin to prune', async () => {

@@ -6,7 +6,7 @@ import { ZkError } from '@corral/client';
 import { formatZxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { Scene } from '../backups.ts';
-import { endOf, readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
+import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
 import { ship } from '../../../../packages/cli/src/commands/backup/ship.ts';
 import { readPage } from '../../../../packages/cli/src/commands/backup/source.ts';
@@ -87,9 +87,10 @@ it('every zxid since the first snapshot can be restored, and has its tree', asyn
   }
   await scene.ship();
   expect(await scene.backup('verify')).toMatchObject({ code: 0 });
-  const { chains } = await readCatalog(directory);
+  const catalog = await readCatalog(directory);
+  const chains = await Promise.all(catalog.chains.map((head) => catalog.outline(head)));
   const isCovered = (zxid: number): boolean =>
-    chains.some((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);
+    chains.some((chain) => chain.from.zxid <= zxid && zxid <= chain.end.zxid);
   const zxids = [...trees.keys()];
   expect([chains.length > 2, zxids.filter((zxid) => !isCovered(zxid))]).toEqual([true, []]);
   for (let count = 0; count < 8; count++) {

@@ -49,8 +49,8 @@ it('labels each write with the name, address and identities of its time, and kee
   ]);
   const snapDir = join(scene.dataDir, 'version-2');
   expect(readFileSync(join(snapDir, 'clients.0'), 'utf8')).not.toMatch(/secret|=/);
-  const store = await openStore(scene.location, {});
-  for (const labels of [labelsInDirectory(snapDir), labelsInBackup(store, (await readCatalog(store)).chains)])
+  const catalog = await readCatalog(await openStore(scene.location, {}));
+  for (const labels of [labelsInDirectory(snapDir), labelsInBackup(catalog, catalog.chains[0].history)])
     expect(await labels.labelAt(id, Number(mzxid))).toEqual(named);
 });
 

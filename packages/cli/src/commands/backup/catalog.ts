@@ -1,104 +1,155 @@
-// Lists the chains of a backup from object names and manifests. There is no index that could go out of sync.
+// Finds the chains of a backup from object names and manifests. There is no index that could go out of sync. A backup
+// of years has too many objects to list, so only the manifests are read at first, and a chain is listed when needed.
 
-import { formatZxid } from '@corral/protocol';
-import { getManifest, isLabels, isManifest, isPart, parseChainId, parseSegment, positionText } from './objects.ts';
-import type { Manifest, Position, Segment } from './objects.ts';
-import { Damaged, partialPrefix } from './store.ts';
+import { epochOf, zxidOf } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import { chainsOf, isManifestKey, isOurs, listChain, outlineOf } from './chain.ts';
+import type { Chain, ChainDir, ChainHead, Outline } from './chain.ts';
+import { getManifest, parseChainId, parseSegment, zxidText } from './objects.ts';
+import { Damaged, listingsKept } from './store.ts';
 import type { Store } from './store.ts';
 
-/** The directory of one chain (a snapshot and the log after it), which may be unfinished or damaged. */
-export interface ChainDir {
-  readonly id: string;
-  /** Id shared by backup chains that continue each other. A restored or replaced ensemble gets a new id. */
-  readonly history: string;
-  readonly time: number;
-  /** The object keys in this directory that follow the backup's naming scheme. */
-  readonly keys: readonly string[];
-  /** Why the backup in this directory cannot be restored in full; undefined if no problem is known. */
-  readonly problem?: string | undefined;
-}
+/** A segment is one page of `txn_log`: about 4 MiB at most, of records that have at least 45 bytes. */
+const segmentTxnsMax = 100_000;
+const requestsAtOnce = 16;
+/** A chain is first asked for segments after the snapshot this many chains later, as that answer serves most searches. */
+const chainsAhead = 16;
 
-export interface Chain extends ChainDir, Manifest {
-  readonly manifestKey: string;
-  /** The log segments after the snapshot. Each starts where the previous one ends. */
-  readonly segments: Segment[];
-  /** Log segments that a restore does not need. Concurrent backup runs may split the same transactions differently. */
-  readonly spare: readonly Segment[];
-}
-
-export interface Catalog {
-  /** The backup's chains (each a snapshot and the log after it), oldest first. */
-  readonly chains: readonly Chain[];
-  /** Directories without a valid manifest. Those without a `problem` are running or interrupted uploads. */
-  readonly others: readonly ChainDir[];
-}
-
-export const endOf = (chain: Chain): Position => chain.segments.at(-1)?.to ?? chain.from;
-/** The time up to which a backup chain (a snapshot and the log after it) is known to have every transaction. */
-export const endTimeOf = (chain: Chain): number => Math.max(chain.time, chain.segments.at(-1)?.time ?? 0);
-
-/** The backup chains with the given history id, sorted by snapshot zxid so that clock skew has no effect. */
-export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
-  chains.filter((chain) => chain.history === history).sort((a, b) => a.from.zxid - b.from.zxid);
-
-export async function readCatalog(store: Store): Promise<Catalog> {
-  const directories = new Map<string, string[]>();
-  for (const key of await store.list()) {
-    const [id, name = '', ...deeper] = key.split('/');
-    const isOurs =
-      isPart(name) || isManifest(name) || isLabels(name) || name.startsWith(partialPrefix) || parseSegment(key);
-    if (!isOurs || deeper.length > 0) continue;
-    if (!directories.has(id)) directories.set(id, []);
-    directories.get(id)!.push(key);
-  }
-  const [chains, others]: [Chain[], ChainDir[]] = [[], []];
-  for (const [id, keys] of directories) {
+export async function readCatalog(store: Store, onProblem?: (problem: string) => void): Promise<Catalog> {
+  const directories = (await store.directories()).sort().flatMap((id) => {
     const named = parseChainId(id);
-    if (named === undefined) continue;
-    const found = await readChainDir(store, { id, ...named, keys: keys.sort() });
-    if ('segments' in found) chains.push(found);
-    else others.push(found);
-  }
-  return { chains: chains.sort((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1)), others };
+    return named === undefined ? [] : [{ id, ...named }];
+  });
+  return new Catalog(store, await mapInBatches(directories, (one) => readHead(store, one)), onProblem);
 }
 
-async function readChainDir(store: Store, directory: ChainDir): Promise<Chain | ChainDir> {
-  const all = directory.keys.flatMap((key) => parseSegment(key) ?? []);
-  const manifestKey = directory.keys.find((key) => isManifest(key.split('/')[1]));
-  if (manifestKey === undefined)
-    return all.length === 0
-      ? directory
-      : { ...directory, problem: `the manifest of backup ${directory.id} is missing` };
+async function readHead(store: Store, directory: ChainDir): Promise<ChainHead | ChainDir> {
+  const keys = await store.firstKeys(directory.id, 'manifest.');
+  const manifestKey = keys.filter(isOurs).find(isManifestKey);
+  if (manifestKey === undefined) return directory;
   try {
-    const manifest = await getManifest(store, manifestKey);
-    const segments = longestPath(manifest.from, all);
-    const used = new Set(segments);
-    const chain = { ...directory, ...manifest, manifestKey, segments, spare: all.filter((one) => !used.has(one)) };
-    return { ...chain, problem: whatIsMissing(chain) };
+    return { ...directory, ...(await getManifest(store, manifestKey)), manifestKey };
   } catch (error) {
     if (!(error instanceof Damaged)) throw error;
     return { ...directory, problem: error.message };
   }
 }
 
-function whatIsMissing(chain: Chain): string | undefined {
-  const part = chain.parts.find((name) => !chain.keys.includes(`${chain.id}/${name}`));
-  if (part !== undefined) return `the backup file ${chain.id}/${part} is missing`;
-  const { zxid } = endOf(chain);
-  const isCut = chain.spare.some(({ to }) => to.zxid > zxid);
-  return isCut ? `the log of backup ${chain.id} lacks the segment after ${formatZxid(zxid)}` : undefined;
+async function mapInBatches<T, R>(items: readonly T[], map: (item: T, index: number) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let at = 0; at < items.length; at += requestsAtOnce) {
+    const batch = items.slice(at, at + requestsAtOnce);
+    results.push(...(await Promise.all(batch.map((item, offset) => map(item, at + offset)))));
+  }
+  return results;
 }
 
-/** The contiguous segments that reach the highest zxid. `all` must be sorted by name, which puts predecessors first. */
-function longestPath(start: Position, all: readonly Segment[]): Segment[] {
-  const arrivals = new Map<string, Segment | undefined>([[positionText(start), undefined]]);
-  let last: Segment | undefined;
-  for (const segment of all) {
-    if (!arrivals.has(positionText(segment.from))) continue;
-    arrivals.set(positionText(segment.to), segment);
-    if (segment.to.zxid > (last?.to.zxid ?? -1)) last = segment;
+/** At least this many transactions lie between two zxids. The length of an ended epoch is unknown. */
+const txnsBetween = (after: number, upTo: number): number => upTo - Math.max(after, zxidOf(epochOf(upTo as Zxid), 0));
+
+export class Catalog {
+  readonly store: Store;
+  /** The backup's chains, oldest first. */
+  readonly chains: readonly ChainHead[];
+  /** Directories without a valid manifest: damaged ones, and running or interrupted uploads. */
+  readonly others: readonly ChainDir[];
+  readonly #onProblem: ((problem: string) => void) | undefined;
+  /** The chains that were listed last, by id. */
+  readonly #listed = new Map<string, Chain>();
+  readonly #outlines = new Map<string, Outline>();
+  /** By chain id, the lowest zxid at or after which no segment is known to begin. */
+  readonly #quietFrom = new Map<string, number>();
+
+  /** `onProblem` is called once for each listed chain that has a problem. */
+  constructor(store: Store, found: readonly (ChainHead | ChainDir)[], onProblem?: (problem: string) => void) {
+    this.store = store;
+    this.chains = found.filter((one) => 'manifestKey' in one).sort((a, b) => a.time - b.time);
+    this.others = found.filter((one) => !('manifestKey' in one));
+    this.#onProblem = onProblem;
   }
-  const path: Segment[] = [];
-  for (let at = last; at !== undefined; at = arrivals.get(positionText(at.from))) path.push(at);
-  return path.reverse();
+
+  /** The chains of a history, by snapshot zxid. */
+  chainsOf(history: string): ChainHead[] {
+    return chainsOf(this.chains, history);
+  }
+
+  /** The directories among `others` that are damaged, as opposed to unfinished. */
+  async damaged(isWanted: (directory: ChainDir) => boolean = () => true): Promise<ChainDir[]> {
+    const judged = await mapInBatches(this.others.filter(isWanted), async (directory) => {
+      const { id, problem } = directory;
+      if (problem !== undefined) return [directory];
+      const hasLog = (await this.store.firstKeys(id, 'log.')).some((key) => isOurs(key) && parseSegment(key));
+      // A running upload may have stored its manifest and a segment meanwhile.
+      if (!hasLog || 'manifestKey' in (await readHead(this.store, directory))) return [];
+      return [{ ...directory, problem: `the manifest of backup ${id} is missing` }];
+    });
+    return judged.flat();
+  }
+
+  /** Lists a chain, unless it is among the last ones listed. */
+  async open({ id }: ChainHead): Promise<Chain> {
+    const known = this.#listed.get(id);
+    if (known !== undefined) return known;
+    if (this.#listed.size >= listingsKept) this.#listed.delete(this.#listed.keys().next().value!);
+    const head = this.chains.find((one) => one.id === id)!;
+    const chain = await listChain(this.store, head);
+    if (chain.problem !== undefined && !this.#outlines.has(id)) this.#onProblem?.(chain.problem);
+    this.#listed.set(id, chain);
+    this.#outlines.set(id, outlineOf(chain));
+    return chain;
+  }
+
+  async outline(head: ChainHead): Promise<Outline> {
+    return this.#outlines.get(head.id) ?? outlineOf(await this.open(head));
+  }
+
+  /**
+   * Yields the chains of a history that begin at or before `zxid`, the latest snapshot first. It leaves out only chains
+   * that end before `zxid`, and before another chain does.
+   *
+   * Age proves nothing, because a run may append to its chain while others start new ones. But a segment spans a
+   * limited number of transactions. Once the listed chains have more than that, an older chain matters only if one of
+   * its segments begins among them, which a single request tells.
+   */
+  async *around(history: string, zxid: number): AsyncGenerator<Outline> {
+    const all = this.chainsOf(history);
+    const older = all.filter(({ from }) => from.zxid <= zxid);
+    let [floor, txns] = [zxid, 0];
+    while (older.length > 0 && txns <= segmentTxnsMax) {
+      const chain = await this.outline(older.pop()!);
+      yield chain;
+      txns += txnsBetween(chain.from.zxid, Math.min(floor, chain.end.zxid));
+      floor = chain.from.zxid;
+    }
+    const isQuiet = await mapInBatches(older, async (head, at) => {
+      const ahead = Math.min(floor, all.at(at + chainsAhead)?.from.zxid ?? floor);
+      return (await this.#isQuietFrom(head, ahead, floor)) || (ahead < floor && this.#isQuietFrom(head, floor, floor));
+    });
+    for (const head of older.filter((_, at) => !isQuiet[at]).reverse()) yield await this.outline(head);
+  }
+
+  /** The chains that decide where a history ends, by snapshot zxid. */
+  async latest(history: string): Promise<Outline[]> {
+    const chains: Outline[] = [];
+    for await (const chain of this.around(history, Infinity)) chains.push(chain);
+    return chains.reverse();
+  }
+
+  /** The chains that begin at or before `zxid` and have a log that goes beyond it, by snapshot zxid. */
+  async across(history: string, zxid: number): Promise<Outline[]> {
+    const chains: Outline[] = [];
+    for await (const chain of this.around(history, zxid)) if (chain.end.zxid > zxid) chains.push(chain);
+    return chains.reverse();
+  }
+
+  /** True if no segment begins at or after `zxid`, or if that is already known of `enough`. */
+  async #isQuietFrom({ id }: ChainHead, zxid: number, enough: number): Promise<boolean> {
+    const known = Math.min(this.#quietFrom.get(id) ?? Infinity, 1 + (this.#outlines.get(id)?.lastZxid ?? Infinity));
+    if (known <= enough) return true;
+    const [first] = await this.store.firstKeys(id, 'log.', `log.${zxidText(zxid)}`);
+    // The zxid in the name of a segment begins with a zero.
+    if (first !== undefined && first < `${id}/log.1`) return false;
+    this.#quietFrom.set(id, zxid);
+    return true;
+  }
 }

@@ -4,13 +4,14 @@
 import type { LogRecord } from '@corral/core';
 import { LabelIndex, labelBlockOf, parseLabels } from '@corral/server/history';
 import type { ClientLabels } from '@corral/server/history';
-import type { Chain } from './catalog.ts';
+import type { Catalog } from './catalog.ts';
+import type { Chain, ChainHead } from './chain.ts';
 import { getChecked, putPacked } from './objects.ts';
 import { readLabels } from './source.ts';
 import type { Source } from './source.ts';
 import type { Store } from './store.ts';
 
-const stemOf = ({ id }: Chain, block: number): string => `${id}/clients.${block.toString(16)}`;
+const stemOf = ({ id }: ChainHead, block: number): string => `${id}/clients.${block.toString(16)}`;
 
 /**
  * Backs up the client labels (who wrote) for `records`, a chain's next log segment. Returns the object keys written.
@@ -31,11 +32,15 @@ export async function copyLabels(
   return keys;
 }
 
-export const labelsInBackup = (store: Store, chains: readonly Chain[]): ClientLabels =>
+export const labelsInBackup = (catalog: Catalog, history: string): ClientLabels =>
   new LabelIndex(async (block) => {
-    const keys = chains.flatMap((chain) => chain.keys.filter((key) => key.startsWith(`${stemOf(chain, block)}.`)));
+    const within = catalog.chainsOf(history).filter(({ from }) => labelBlockOf(from.zxid) === block);
     const parts: Uint8Array[] = [];
-    for (const key of keys) parts.push(await getChecked(store, key).catch(() => new Uint8Array()));
+    for (const head of [...(await catalog.across(history, block - 1)), ...within]) {
+      const stem = `${stemOf(head, block)}.`;
+      for (const key of (await catalog.open(head)).keys.filter((one) => one.startsWith(stem)))
+        parts.push(await getChecked(catalog.store, key).catch(() => new Uint8Array()));
+    }
     return parseLabels(Buffer.concat(parts).toString());
   });
 

@@ -59,7 +59,9 @@ export const positionOf = ({ zxid, bytes, start, payloadEnd }: LogRecord): Posit
   mark: hashOf(bytes.subarray(start, payloadEnd), 16),
 });
 
-export const positionText = ({ zxid, mark }: Position): string => `${zxidHex(zxid).padStart(16, '0')}-${mark}`;
+/** Names sort like their zxids. */
+export const zxidText = (zxid: number): string => zxidHex(zxid).padStart(16, '0');
+export const positionText = ({ zxid, mark }: Position): string => `${zxidText(zxid)}-${mark}`;
 
 function parsePosition(text: unknown): Position | undefined {
   if (typeof text !== 'string' || !/^[0-9a-f]{16}-[0-9a-f]{16}$/.test(text)) return undefined;

@@ -1,8 +1,10 @@
 // Deletes old backups. A chain (a snapshot and the log after it) is self-contained, so only whole chains are removed,
 // and never the newest one with a given history id.
 
-import { chainsOf, endOf, endTimeOf } from './catalog.ts';
-import type { Catalog, Chain, ChainDir } from './catalog.ts';
+import type { Catalog } from './catalog.ts';
+import { isManifestKey, keysIn, listChain, outlineOf } from './chain.ts';
+import type { Chain, ChainHead, Outline } from './chain.ts';
+import { parseSegment } from './objects.ts';
 import { contentsOf, partKeysOf } from './replay.ts';
 import { Damaged } from './store.ts';
 import type { Store } from './store.ts';
@@ -11,23 +13,58 @@ import type { Store } from './store.ts';
 const abandonedMs = 24 * 3_600_000;
 const removedAtOnce = 16;
 
+/** The chains of a history that begin before its `successor`, the last one that begins by the cutoff. */
+interface Succession {
+  readonly older: readonly ChainHead[];
+  readonly successor: Outline;
+}
+
 /**
  * Removes abandoned uploads and chains not needed to restore to `now - keepMs` or later, and returns their ids. Throws
  * Damaged, and removes nothing, if the chain that supersedes them is damaged.
  */
-export async function prune(store: Store, { chains, others }: Catalog, keepMs: number, now: number): Promise<string[]> {
+export async function prune(catalog: Catalog, keepMs: number, now: number): Promise<string[]> {
+  const { store } = catalog;
   const cutoff = now - keepMs;
-  const obsolete: ChainDir[] = others.filter(({ problem, time }) => problem === undefined && time < now - abandonedMs);
-  for (const history of new Set(chains.map((chain) => chain.history))) {
-    const before = chainsOf(chains, history).filter(({ time }) => time <= cutoff);
-    const successor = before.pop();
-    if (successor === undefined) continue;
-    const replaced = before.filter((chain) => endTimeOf(chain) < cutoff && endOf(chain).zxid <= endOf(successor).zxid);
-    if (replaced.length > 0) await requireValid(store, successor);
-    obsolete.push(...replaced);
+  const successions: Succession[] = [];
+  for (const history of new Set(catalog.chains.map((chain) => chain.history))) {
+    const succession = await validSuccession(catalog, history, cutoff);
+    if (succession !== undefined) successions.push(succession);
   }
-  for (const directory of obsolete) await removeChainDir(store, directory);
-  return obsolete.map(({ id }) => id);
+  const removed: string[] = [];
+  // Each directory is judged by the listing from which it is removed, because a running backup may have added to it.
+  for (const directory of catalog.others) {
+    if (directory.problem !== undefined || !(directory.time < now - abandonedMs)) continue;
+    const keys = await keysIn(store, directory);
+    if (keys.length === 0 || keys.some((key) => isManifestKey(key) || parseSegment(key))) continue;
+    await removeKeys(store, keys);
+    removed.push(directory.id);
+  }
+  for (const { older, successor } of successions)
+    for (const head of older) {
+      const chain = await listChain(store, head);
+      if (!isReplaced(outlineOf(chain), successor, cutoff)) continue;
+      await removeKeys(store, chain.keys);
+      removed.push(chain.id);
+    }
+  return removed;
+}
+
+const isReplaced = (chain: Outline, successor: Outline, cutoff: number): boolean =>
+  !chain.isRemoved && chain.endTime < cutoff && chain.end.zxid <= successor.end.zxid;
+
+/** Undefined if no chain of the history is to be removed. Otherwise the successor has been read in full. */
+async function validSuccession(catalog: Catalog, history: string, cutoff: number): Promise<Succession | undefined> {
+  const older = catalog.chainsOf(history).filter(({ time }) => time <= cutoff);
+  if (older.length < 2) return undefined;
+  const chain = await catalog.open(older.pop()!);
+  const successor = outlineOf(chain);
+  for (const [at, head] of older.entries()) {
+    if (!isReplaced(await catalog.outline(head), successor, cutoff)) continue;
+    await requireValid(catalog.store, chain);
+    return { older: older.slice(at), successor };
+  }
+  return undefined;
 }
 
 async function requireValid(store: Store, chain: Chain): Promise<void> {
@@ -42,13 +79,14 @@ async function requireValid(store: Store, chain: Chain): Promise<void> {
 }
 
 /**
- * Deletes a backup chain: log segments newest first, then the manifest, then the snapshot. In that order, an
- * interruption leaves a valid chain or none.
+ * Deletes the sorted keys of a chain: log segments newest first, then labels, the manifest and the snapshot. In that
+ * order, an interruption leaves a valid chain or none.
  */
-export async function removeChainDir(store: Store, { keys }: ChainDir): Promise<void> {
+export async function removeKeys(store: Store, keys: readonly string[]): Promise<void> {
   const isSegment = (key: string): boolean => key.includes('/log.');
-  const segments = keys.filter(isSegment).reverse();
-  for (let at = 0; at < segments.length; at += removedAtOnce)
-    await Promise.all(segments.slice(at, at + removedAtOnce).map((key) => store.remove(key)));
-  for (const key of keys) if (!isSegment(key)) await store.remove(key);
+  const isLabels = (key: string): boolean => key.includes('/clients.');
+  for (const many of [keys.filter(isSegment).reverse(), keys.filter(isLabels)])
+    for (let at = 0; at < many.length; at += removedAtOnce)
+      await Promise.all(many.slice(at, at + removedAtOnce).map((key) => store.remove(key)));
+  for (const key of keys) if (!isSegment(key) && !isLabels(key)) await store.remove(key);
 }

@@ -4,7 +4,7 @@ import { SnapshotReader, follows } from '@corral/core/storage';
 import type { LogRecord, RestoredState, TxnHeader } from '@corral/core';
 import { ProtocolError, formatZxid } from '@corral/protocol';
 import { replayState } from '@corral/server/history';
-import type { Chain } from './catalog.ts';
+import type { Chain, ChainHead } from './chain.ts';
 import { positionOf, positionText, recordsIn, unpack } from './objects.ts';
 import type { Segment } from './objects.ts';
 import { txnOf } from './source.ts';
@@ -39,7 +39,7 @@ export async function* contentsOf({ store, onObject }: Reading, keys: readonly s
   }
 }
 
-export const partKeysOf = ({ id, parts }: Chain): string[] => parts.map((name) => `${id}/${name}`);
+export const partKeysOf = ({ id, parts }: ChainHead): string[] => parts.map((name) => `${id}/${name}`);
 
 function orDamaged<T>(key: string, decode: () => T): T {
   try {
@@ -50,7 +50,7 @@ function orDamaged<T>(key: string, decode: () => T): T {
 }
 
 /** Loads the snapshot that starts a backup chain. Throws Damaged if it is missing or corrupt. */
-export async function loadSnapshot(reading: Reading, chain: Chain): Promise<RestoredState> {
+export async function loadSnapshot(reading: Reading, chain: ChainHead): Promise<RestoredState> {
   const state = replayState(chain.ttlNodes);
   const reader = new SnapshotReader(state);
   for await (const { key, bytes } of contentsOf(reading, partKeysOf(chain))) orDamaged(key, () => reader.push(bytes));

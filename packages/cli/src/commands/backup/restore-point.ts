@@ -2,8 +2,8 @@
 
 import { formatZxid } from '@corral/protocol';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { chainsOf, endOf, endTimeOf } from './catalog.ts';
-import type { Catalog, Chain, ChainDir } from './catalog.ts';
+import type { Catalog } from './catalog.ts';
+import type { ChainDir, ChainHead, Outline } from './chain.ts';
 
 /** The restore point. Without `zxid` and `time`, it is the newest state. */
 export interface Point {
@@ -15,22 +15,27 @@ export interface Point {
 
 const listed = 'corral backup list shows what can be restored';
 
-export function chainFor({ chains, others }: Catalog, point: Point): Chain {
-  const damaged = others.filter(({ problem }) => problem !== undefined);
-  const all = [...new Set([...chains, ...damaged].map(({ history }) => history))];
+export async function chainFor(catalog: Catalog, point: Point): Promise<Outline> {
+  const readable = new Set(catalog.chains.map(({ history }) => history));
+  const unreadable = await catalog.damaged(({ history }) => !readable.has(history));
+  const all = [...new Set([...readable, ...unreadable.map(({ history }) => history)])];
   if (all.length === 0) throw new Error('there is no backup in this location');
   if (point.history !== undefined && !all.includes(point.history))
     throw new UsageError(
       `no backup at this location has the history id ${point.history}; the ids are ${all.join(', ')}`,
     );
   const histories = point.history === undefined ? all : [point.history];
-  const found = histories.flatMap((history) => within(chainsOf(chains, history), point) ?? []);
+  const found: Outline[] = [];
+  for (const history of histories) {
+    const covering = await within(catalog, history, point);
+    if (covering !== undefined) found.push(covering);
+  }
   const isNewest = point.zxid === undefined && point.time === undefined;
   if (isNewest ? histories.length > 1 : found.length > 1)
     throw new UsageError(`the backup contains the histories ${all.join(', ')}: choose one with --history; ${listed}`);
   const chain = found.at(0);
   if (isNewest) {
-    const hidden = [...chains, ...damaged].find((one) => one.history === histories[0] && mayGoBeyond(one, chain));
+    const hidden = await mayGoBeyond(catalog, histories[0], chain);
     if (hidden) throw new Error(`${hidden.problem}, so the newest state is not known: name a --zxid; ${listed}`);
   }
   if (chain !== undefined) return chain;
@@ -38,34 +43,49 @@ export function chainFor({ chains, others }: Catalog, point: Point): Chain {
   throw new Error(`the backup does not cover ${asked}; ${listed}, and without --zxid and --time you get the newest`);
 }
 
-/**
- * True if backup chain `one` may hold newer data than `chosen`. If `one` has no manifest, its time is known only to the
- * second.
- */
-function mayGoBeyond(one: Chain | ChainDir, chosen: Chain | undefined): boolean {
-  if (chosen === undefined) return true;
-  return 'spare' in one ? one.spare.some(({ to }) => to.zxid > endOf(chosen).zxid) : one.time > chosen.time - 1000;
+/** A chain that may hold newer data than `chosen`. The time of one without a manifest is known only to the second. */
+async function mayGoBeyond(catalog: Catalog, history: string, chosen?: Outline): Promise<ChainDir | undefined> {
+  const cut = (await catalog.latest(history)).find(({ lastZxid }) => lastZxid > (chosen?.end.zxid ?? -1));
+  const since = (chosen?.time ?? -Infinity) - 1000;
+  return cut ?? (await catalog.damaged((one) => one.history === history && (!chosen || one.time > since))).at(0);
 }
 
 /** True if the log of `chain` reaches the snapshot of `next`, so that a replay can continue there. */
-export const leadsTo = (chain: Chain, next: Chain): boolean =>
-  chain.from.zxid <= next.from.zxid && endOf(chain).zxid >= next.from.zxid;
+const leadsTo = (chain: Outline, next: ChainHead): boolean =>
+  chain.from.zxid <= next.from.zxid && chain.end.zxid >= next.from.zxid;
 
-/** The backup chain (snapshot plus log) `first`, followed by the later chains that continue it without a gap. */
-export function onwardsFrom(chains: readonly Chain[], first: Chain): Chain[] {
-  const route = [first];
-  for (const next of chains) {
-    const last = route.at(-1)!;
-    if (leadsTo(last, next) && endOf(next).zxid > endOf(last).zxid) route.push(next);
+/** Yields the later chains that continue `first` without a gap. */
+export async function* onwardsFrom(catalog: Catalog, first: Outline): AsyncGenerator<Outline> {
+  let last = first;
+  for (const head of catalog.chainsOf(first.history)) {
+    if (!leadsTo(last, head)) continue;
+    const next = await catalog.outline(head);
+    if (next.end.zxid > last.end.zxid) yield (last = next);
   }
-  return route;
 }
 
-function within(chains: readonly Chain[], { zxid, time }: Point): Chain | undefined {
-  if (zxid !== undefined) return chains.findLast((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);
-  if (time === undefined) return chains.toSorted((a, b) => endOf(a).zxid - endOf(b).zxid).at(-1);
+/** The latest chain before `chain` whose log reaches its snapshot. */
+export async function predecessorOf(catalog: Catalog, chain: Outline): Promise<Outline | undefined> {
+  let isBefore = false;
+  for await (const other of catalog.around(chain.history, chain.from.zxid)) {
+    if (isBefore && leadsTo(other, chain)) return other;
+    isBefore ||= other.id === chain.id;
+  }
+  return undefined;
+}
+
+async function within(catalog: Catalog, history: string, { zxid, time }: Point): Promise<Outline | undefined> {
+  if (zxid !== undefined) return findIn(catalog.around(history, zxid), ({ end }) => zxid <= end.zxid);
+  if (time === undefined) return (await catalog.latest(history)).sort((a, b) => a.end.zxid - b.end.zxid).at(-1);
+  const chains = catalog.chainsOf(history);
   // A backup is known to be complete up to `time` only if a later transaction or snapshot follows.
-  const isKnown = (chain: Chain): boolean =>
-    time <= endTimeOf(chain) || chains.some((next) => next.time >= time && leadsTo(chain, next));
-  return chains.findLast((chain) => chain.time <= time && isKnown(chain));
+  const isKnown = (chain: Outline): boolean =>
+    time <= chain.endTime || chains.some((next) => next.time >= time && leadsTo(chain, next));
+  const last = chains.findLast((chain) => chain.time <= time);
+  return last && findIn(catalog.around(history, last.from.zxid), (chain) => chain.time <= time && isKnown(chain));
+}
+
+async function findIn(chains: AsyncIterable<Outline>, test: (chain: Outline) => boolean): Promise<Outline | undefined> {
+  for await (const chain of chains) if (test(chain)) return chain;
+  return undefined;
 }

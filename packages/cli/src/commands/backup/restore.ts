@@ -5,15 +5,16 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { snapshotFileName, snapshotOf } from '@corral/core';
-import type { RestoredState } from '@corral/core';
+import type { RestoredState, TxnHeader } from '@corral/core';
 import { epochMax, epochOf, formatZxid, systemPaths, zxidOf, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { archiveOf } from './archive.ts';
-import { chainsOf, endOf, readCatalog } from './catalog.ts';
-import type { Chain } from './catalog.ts';
+import { countSegmentsAfter, openArchive } from './archive.ts';
+import { readCatalog } from './catalog.ts';
+import type { Catalog } from './catalog.ts';
+import type { Outline } from './chain.ts';
 import { raiseCounters } from './counters.ts';
-import { chainFor, leadsTo, onwardsFrom } from './restore-point.ts';
+import { chainFor, onwardsFrom, predecessorOf } from './restore-point.ts';
 import type { Point } from './restore-point.ts';
 import { hashOf } from './objects.ts';
 import { digestProblem, loadSnapshot, replay } from './replay.ts';
@@ -41,15 +42,14 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   const directory = join(options.dataDir, 'version-2');
   await refuseUsed(directory);
   const catalog = await readCatalog(restoring.store);
-  const chain = chainFor(catalog, options);
-  const epoch = epochFor(catalog.chains, chain.history, options.epoch);
-  const chains = chainsOf(catalog.chains, chain.history);
-  const { state, time } = await stateAt(restoring, chains, chain, options);
+  const chain = await chainFor(catalog, options);
+  const epoch = await epochFor(catalog, chain.history, options.epoch);
+  const { state, time } = await stateAt(restoring, catalog, chain, options);
   const problem = digestProblem(state);
   if (problem !== undefined && options.ignoreDigests !== true)
     throw new Error(`${problem}: restore to an earlier point, or accept this tree with --ignore-digests`);
   const reached = formatZxid(state.tree.lastZxid);
-  const raised = options.counters === false ? 0 : await keepCounters(restoring, chains, state);
+  const raised = options.counters === false ? 0 : await keepCounters(restoring, catalog, chain.history, state);
   // Members restored to different trees by mistake must get different zxids, so that the leader resynchronizes them.
   const content = `${chain.history} ${reached}${raised === 0 ? '' : ` ${raised}`}`;
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(content, 6), 16));
@@ -67,13 +67,16 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
 const manySegments = 100;
 
 /** The later snapshots would not do: they lack the counter of a node that was deleted meanwhile. */
-function keepCounters({ store, notify }: Restoring, chains: readonly Chain[], state: RestoredState): Promise<number> {
-  const later = chains.flatMap(({ segments }) => segments).filter(({ to }) => to.zxid > state.tree.lastZxid);
-  if (later.length >= manySegments)
-    notify(
-      `reading ${later.length} later segments, so that no sequence number is issued again; --no-counters skips that`,
-    );
-  return raiseCounters(state, archiveOf(store, chains, Infinity), notify);
+async function keepCounters(
+  { notify }: Restoring,
+  catalog: Catalog,
+  history: string,
+  state: RestoredState,
+): Promise<number> {
+  const later = await countSegmentsAfter(catalog, history, state.tree.lastZxid);
+  if (later >= manySegments)
+    notify(`reading ${later} later segments, so that no sequence number is issued again; --no-counters skips that`);
+  return raiseCounters(state, await openArchive(catalog, history, Infinity), notify);
 }
 
 async function refuseUsed(directory: string): Promise<void> {
@@ -87,14 +90,17 @@ async function refuseUsed(directory: string): Promise<void> {
  * Picks the epoch of the restored data. It must exceed the old ensemble's: servers reject clients that have seen a
  * higher zxid, and fencing tokens must increase.
  */
-function epochFor(chains: readonly Chain[], history: string, given: number | undefined): number {
-  const highestOf = (some: readonly Chain[]): number => Math.max(...some.map((chain) => epochOf(endOf(chain).zxid)));
-  const [own, highest] = [highestOf(chainsOf(chains, history)), highestOf(chains)];
+async function epochFor(catalog: Catalog, history: string, given: number | undefined): Promise<number> {
+  const own = await lastEpochOf(catalog, history);
   const epoch = given ?? own + epochMargin;
   if (epoch <= own || epoch > epochMax - epochMargin)
     throw new UsageError(`--epoch must lie between ${own + 1} and ${epochMax - epochMargin}`);
+  if (given !== undefined) return given;
+  let highest = own;
+  for (const other of new Set(catalog.chains.map((chain) => chain.history)))
+    highest = Math.max(highest, await lastEpochOf(catalog, other));
   // Never raise the epoch automatically: a member restored late would win an election against the running ensemble.
-  if (given === undefined && epoch <= highest)
+  if (epoch <= highest)
     throw new UsageError(
       `another history in this backup has reached epoch ${highest}. To restore all members once more, give each ` +
         `--epoch ${highest + epochMargin}. A member that joins a running ensemble needs no restore: start it empty`,
@@ -102,27 +108,37 @@ function epochFor(chains: readonly Chain[], history: string, given: number | und
   return epoch;
 }
 
+const lastEpochOf = async (catalog: Catalog, history: string): Promise<number> =>
+  (await catalog.latest(history)).reduce((last, { end }) => Math.max(last, epochOf(end.zxid)), 0);
+
 /** The state at `point`, with the time of its last transaction or else of the snapshot. */
-async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Chain, point: Point) {
+async function stateAt(restoring: Restoring, catalog: Catalog, chain: Outline, point: Point) {
   const { zxid = Infinity, time: until = Infinity } = point;
-  // A snapshot's time comes from any member's clock, so the requested time may be in a later chain.
-  const ahead = until === Infinity ? [chain] : onwardsFrom(chains, chain);
-  const { state, route } = await loadValidSnapshot(restoring, chains, ahead);
+  const { state, route } = await loadValidSnapshot(restoring, catalog, [chain]);
   let { time } = chain;
-  const segments = route.flatMap((one) => one.segments).filter(({ from }) => from.zxid < zxid);
-  await replay(restoring, state, segments, (header) => {
+  let [isThere, occursTwice] = [false, false];
+  const wants = (header: TxnHeader): boolean => {
     if (header.zxid <= chain.from.zxid) return true;
-    if (header.zxid > zxid || header.time > until) return false;
-    ({ time } = header);
-    return true;
-  }).catch((error: unknown) => {
-    if (!(error instanceof Damaged)) throw error;
-    throw new Damaged(`${error.message}; --zxid ${formatZxid(state.tree.lastZxid)} restores what came before`);
-  });
+    isThere = header.zxid > zxid || header.time > until;
+    if (!isThere) ({ time } = header);
+    return !isThere;
+  };
+  const follow = async (next: Outline): Promise<void> => {
+    const segments = (await catalog.open(next)).segments.filter(({ from }) => from.zxid < zxid);
+    if (!isThere)
+      await replay(restoring, state, segments, wants).catch((error: unknown) => {
+        if (!(error instanceof Damaged)) throw error;
+        throw new Damaged(`${error.message}; --zxid ${formatZxid(state.tree.lastZxid)} restores what came before`);
+      });
+    occursTwice ||= segments.some((later) => later.to.zxid > state.tree.lastZxid && later.time <= until);
+  };
+  for (const next of route) await follow(next);
+  // A snapshot's time comes from any member's clock, so the requested time may be in a later chain, or occur there again.
+  if (until !== Infinity) for await (const next of onwardsFrom(catalog, chain)) await follow(next);
   const reached = formatZxid(state.tree.lastZxid);
   if (zxid !== Infinity && state.tree.lastZxid !== zxid)
     throw new Error(`the backup has no transaction ${formatZxid(zxid)}; the last one before it is ${reached}`);
-  if (until !== Infinity && segments.some((later) => later.to.zxid > state.tree.lastZxid && later.time <= until))
+  if (until !== Infinity && occursTwice)
     throw new Error(
       `the leader's clock went back, so the requested time occurs twice in the log, first after zxid ${reached}: name a --zxid`,
     );
@@ -132,16 +148,17 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
 /** Falls back from a damaged snapshot to an older one whose log reaches it. `route` lists the chains to replay. */
 async function loadValidSnapshot(
   restoring: Restoring,
-  chains: readonly Chain[],
-  route: readonly Chain[],
-): Promise<{ state: RestoredState; route: readonly Chain[] }> {
+  catalog: Catalog,
+  route: readonly Outline[],
+): Promise<{ state: RestoredState; route: readonly Outline[] }> {
   try {
     return { state: await loadSnapshot(restoring, route[0]), route };
   } catch (error) {
-    const older = chains.slice(0, chains.indexOf(route[0])).findLast((chain) => leadsTo(chain, route[0]));
-    if (!(error instanceof Damaged) || older === undefined) throw error;
+    if (!(error instanceof Damaged)) throw error;
+    const older = await predecessorOf(catalog, route[0]);
+    if (older === undefined) throw error;
     restoring.notify(`${error.message}; trying the previous snapshot`);
-    return loadValidSnapshot(restoring, chains, [older, ...route]);
+    return loadValidSnapshot(restoring, catalog, [older, ...route]);
   }
 }
 

@@ -80,7 +80,7 @@ it.each(['/v1/s3', '/v1/s3/'])('reaches a bucket with a legacy name below the en
   const { url, requests } = await bucket([ok(), page('k')]);
   const store = s3Store('s3://My_bucket/p', { ...keys, AWS_ENDPOINT_URL: url + path });
   await store.put('k', data);
-  expect(await store.list()).toEqual(['k']);
+  expect(await store.list('d')).toEqual(['k']);
   expect(requests.map((one) => one.url!.split('?')[0])).toEqual(['/v1/s3/My_bucket/p/k', '/v1/s3/My_bucket/']);
 });
 
@@ -114,8 +114,8 @@ it('lists all pages, and rejects a truncated listing', async () => {
     page('b'),
     page('a', truncated),
   ]);
-  expect(await store.list()).toEqual(['a', 'b']);
-  await expect(store.list()).rejects.toThrow('truncated');
+  expect(await store.list('d')).toEqual(['a', 'b']);
+  await expect(store.list('d')).rejects.toThrow('truncated');
 });
 
 it('ends a download when it is interrupted', async () => {
@@ -135,7 +135,7 @@ it.each([
   [{ AWS_CA_BUNDLE: import.meta.filename }, 'holds no certificate'],
 ])('refuses %o', async (env, message) => {
   const { store } = await bucket([], env);
-  await expect(store.list()).rejects.toThrow(message);
+  await expect(store.list('d')).rejects.toThrow(message);
 });
 
 it.each([
@@ -157,6 +157,30 @@ it.each([
 });
 
 it('knows the sizes of the listed objects', async () => {
-  const { store } = await bucket([page('a', '<Contents><Key>p/b</Key><Size>7</Size></Contents>')]);
-  expect((await store.list()).map((key) => store.listedBytes?.(key))).toEqual([undefined, 7]);
+  const { store } = await bucket([page('d/a', '<Contents><Key>p/d/b</Key><Size>7</Size></Contents>')]);
+  expect((await store.list('d')).map((key) => store.listedBytes?.(key))).toEqual([undefined, 7]);
+});
+
+const more = (token: string): string =>
+  `<IsTruncated>true</IsTruncated><NextContinuationToken>${token}</NextContinuationToken>`;
+const queryOf = ({ url }: IncomingMessage) => Object.fromEntries(new URL(url!, 'http://s3').searchParams);
+
+it('lists directories without their objects, also if the store ignores the delimiter', async () => {
+  const folded = `<CommonPrefixes><Prefix>p/chain-a/</Prefix></CommonPrefixes>${more('t')}`;
+  const { store, requests } = await bucket([page('chain-file', folded), page('chain-b/object')]);
+  expect(await store.directories()).toEqual(['chain-a', 'chain-b']);
+  expect(queryOf(requests[0])).toMatchObject({ prefix: 'p/chain-', delimiter: '/' });
+});
+
+it('looks for the first keys beyond empty pages, and no further', async () => {
+  const empty = ok(`<ListBucketResult>${more('t')}</ListBucketResult>`);
+  const { store, requests } = await bucket([empty, page('d/log.6', more('u'))]);
+  expect(await store.firstKeys('d', 'log.', 'log.5')).toEqual(['d/log.6']);
+  expect(queryOf(requests[0])).toMatchObject({ prefix: 'p/d/log.', 'start-after': 'p/d/log.5' });
+});
+
+it('ends a listing that goes in circles', async () => {
+  const contents = Array.from({ length: 999 }, (_, at) => `<Contents><Key>p/d/${at}</Key></Contents>`).join('');
+  const { store } = await bucket(Array.from({ length: 20 }, (_, at) => page('d/a', contents + more(`t${at}`))));
+  await expect(store.list('d')).rejects.toThrow('goes in circles');
 });

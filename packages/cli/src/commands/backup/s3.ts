@@ -9,20 +9,30 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
+import type { ListObjectsV2CommandInput } from '@aws-sdk/client-s3';
 import { onAbort } from '@corral/client';
 import type { Context } from '../../lib/context.ts';
 import { CodedError, UsageError } from '../../lib/exit-codes.ts';
 import { timeLimit } from '../../lib/time.ts';
 import { encryptionOf, s3Config } from './s3-config.ts';
-import { Damaged, bounded, chainPrefix } from './store.ts';
+import { Damaged, bounded, chainPrefix, listingsKept } from './store.ts';
 import type { Store } from './store.ts';
 
-/** Timeout for one object, or for all pages of a listing. */
+/** Timeout for one object, or for one page of a listing. */
 const operationMsMax = 300_000;
-const keysMax = 2_000_000;
+/** Ends an endless listing. One chain of `--follow` takes more than a year to reach it. */
+const keysMax = 10_000_000;
+/** Some stores repeat a directory on each page that passes it. */
+const repeatsMax = 10_000;
 
 type Operation<T> = (client: S3Client, options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 type Sizes = Map<string, number | undefined>;
+type Query = Pick<ListObjectsV2CommandInput, 'Prefix' | 'Delimiter' | 'StartAfter' | 'ContinuationToken'>;
+interface Page {
+  /** Keys and common prefixes, relative to the location. */
+  readonly sizes: Sizes;
+  readonly token: string | undefined;
+}
 type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonly httpStatusCode?: number } };
 
 /** Throws UsageError for an invalid URL. Messages never quote the URL, which may hold a secret. */
@@ -45,13 +55,26 @@ export function s3Store(location: string, env: Context['env'], interrupted?: Abo
       throw explained((abortSignal.aborted ? abortSignal.reason : error) as SdkError, Bucket, prefix + key);
     }
   };
-  let sizes: Sizes = new Map();
+  const page = (query: Query): Promise<Page> => send('', nextPage(Bucket, prefix, query));
+  const listings = new Map<string, Sizes>();
   return {
-    async list() {
-      sizes = await send('', listing(Bucket, prefix));
+    async directories() {
+      const names = [...(await allPages(page, { Prefix: prefix + chainPrefix, Delimiter: '/' })).keys()];
+      return [...new Set(names.filter((name) => name.includes('/')).map((name) => name.split('/')[0]))];
+    },
+    async list(directory) {
+      listings.delete(directory);
+      if (listings.size >= listingsKept) listings.delete(listings.keys().next().value!);
+      const sizes = await allPages(page, { Prefix: `${prefix}${directory}/` });
+      listings.set(directory, sizes);
       return [...sizes.keys()];
     },
-    listedBytes: (key) => sizes.get(key),
+    async firstKeys(directory, start, after) {
+      const stem = `${prefix}${directory}/`;
+      const { sizes } = await page({ Prefix: stem + start, StartAfter: after && stem + after });
+      return [...sizes.keys()];
+    },
+    listedBytes: (key) => listings.get(key.split('/')[0])?.get(key),
     get: (key) =>
       send(key, async (client, options) => {
         const object = await client
@@ -122,25 +145,41 @@ async function authenticate(client: S3Client, signal: AbortSignal): Promise<void
   signal.throwIfAborted();
 }
 
-const listing =
-  (Bucket: string, prefix: string): Operation<Sizes> =>
+/** Skips empty pages, which S3 sends while it passes deleted objects. */
+const nextPage =
+  (Bucket: string, prefix: string, query: Query): Operation<Page> =>
   async (client, options) => {
     const sizes: Sizes = new Map();
-    let listed = 0;
-    for (let token: string | undefined; ;) {
-      const command = new ListObjectsV2Command({ Bucket, Prefix: prefix + chainPrefix, ContinuationToken: token });
+    // A copy, because a slice would keep the text of the whole response in memory.
+    const relative = (key: string): string => Buffer.from(key.slice(prefix.length)).toString();
+    for (let token = query.ContinuationToken; ;) {
+      const command = new ListObjectsV2Command({ Bucket, ...query, ContinuationToken: token });
       const page = await client.send(command, options).catch(unlessMissing);
       if (page === undefined) throw noBucket(Bucket);
-      for (const { Key, Size } of page.Contents ?? []) if (Key !== undefined) sizes.set(Key.slice(prefix.length), Size);
-      listed += page.Contents?.length ?? 0;
-      if (listed >= keysMax)
-        throw new Damaged(`there are more than ${keysMax} objects in the S3 location: delete old backups`);
-      if (page.IsTruncated !== true) return sizes;
+      for (const { Key, Size } of page.Contents ?? []) if (Key !== undefined) sizes.set(relative(Key), Size);
+      for (const { Prefix } of page.CommonPrefixes ?? []) if (Prefix !== undefined) sizes.set(relative(Prefix), 0);
+      if (page.IsTruncated !== true) return { sizes, token: undefined };
       if ([undefined, '', token].includes(page.NextContinuationToken))
         throw new Error('the S3 object listing is truncated and has no new continuation token');
       token = page.NextContinuationToken;
+      if (sizes.size > 0) return { sizes, token };
     }
   };
+
+async function allPages(page: (query: Query) => Promise<Page>, query: Query): Promise<Sizes> {
+  const all: Sizes = new Map();
+  let listed = 0;
+  let token: string | undefined;
+  do {
+    const next = await page({ ...query, ContinuationToken: token });
+    for (const [key, size] of next.sizes) all.set(key, size);
+    listed += next.sizes.size;
+    if (listed > all.size + repeatsMax) throw new Error(`the S3 listing of ${query.Prefix} goes in circles`);
+    if (all.size > keysMax) throw new Error(`the S3 listing of ${query.Prefix} has more than ${keysMax} objects`);
+    ({ token } = next);
+  } while (token !== undefined);
+  return all;
+}
 
 const noBucket = (bucket: string): Error => new UsageError(`there is no S3 bucket ${bucket}: create it first`);
 

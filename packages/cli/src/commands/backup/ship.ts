@@ -9,8 +9,9 @@ import { describeGap } from '@corral/server/history';
 import type { Gap } from '@corral/server/history';
 import { pause } from '../../lib/time.ts';
 import { gapBetweenEpochs } from './archive.ts';
-import { chainsOf, endOf, readCatalog } from './catalog.ts';
-import type { Chain } from './catalog.ts';
+import { readCatalog } from './catalog.ts';
+import { endOf } from './chain.ts';
+import type { Chain, ChainHead } from './chain.ts';
 import { copyLabels } from './labels.ts';
 import {
   getChecked,
@@ -85,14 +86,15 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
  * The history id to use when a backup chain cannot be continued. It is the hash of that chain's id, so concurrent
  * backup runs agree on it and histories can be ordered without a clock.
  */
-const historyAfter = ({ id }: Chain): string => hashOf(id, 8);
+const historyAfter = ({ id }: ChainHead): string => hashOf(id, 8);
 
 async function newestChain({ store, notify }: Shipping, source: string): Promise<Chain | undefined> {
-  const { chains } = await readCatalog(store);
+  const catalog = await readCatalog(store);
+  const { chains } = catalog;
   const histories = new Set(chains.map(({ history }) => history));
   const ended = new Set(chains.filter((chain) => histories.has(historyAfter(chain))).map(({ history }) => history));
   const latest = chains.findLast((chain) => chain.source === source && !ended.has(chain.history));
-  const own = latest && chainsOf(chains, latest.history).at(-1);
+  const own = latest && (await catalog.open(catalog.chainsOf(latest.history).at(-1)!));
   if (own === undefined && chains.length > 0)
     notify(
       `the servers are new to this backup, or were restored or replaced: starting backup history ${source.slice(0, 8)}`,

@@ -8,8 +8,13 @@ import { hasCode } from '../../lib/exit-codes.ts';
 
 /** The object store that holds a backup: a directory or S3. Keys have the form `chain-…/name`. */
 export interface Store {
-  list(): Promise<string[]>;
-  /** The stored size of an object in the last listing, if that has sizes. */
+  /** The names of the directories that begin with `chainPrefix`. */
+  directories(): Promise<string[]>;
+  /** All keys in a directory. */
+  list(directory: string): Promise<string[]>;
+  /** The first page, in order, of the keys in a directory whose names begin with `prefix` and sort after `after`. */
+  firstKeys(directory: string, prefix: string, after?: string): Promise<string[]>;
+  /** The stored size of an object in one of the last listings, if they have sizes. */
   listedBytes?(key: string): number | undefined;
   /** Undefined if the object does not exist. Throws Damaged if it exceeds `objectBytesMax`. */
   get(key: string): Promise<Uint8Array | undefined>;
@@ -30,16 +35,30 @@ export const chainPrefix = 'chain-';
 export const partialPrefix = '.partial-';
 /** Size limit of an object, compressed or not. Only a huge transaction makes one exceed a few megabytes. */
 export const objectBytesMax = 128 << 20;
+/** The number of listed directories that stay in memory. */
+export const listingsKept = 3;
+/** As in S3. */
+const pageKeys = 1000;
+
+async function namesIn(directory: string): Promise<string[]> {
+  const entries = await readdir(directory, { withFileTypes: true }).catch(unless('ENOENT'));
+  return (entries ?? []).filter((entry) => entry.isFile()).map(({ name }) => name);
+}
 
 export const directoryStore = (root: string): Store => ({
-  async list() {
-    const keys: string[] = [];
-    for (const directory of await readdir(root, { withFileTypes: true })) {
-      if (!directory.isDirectory() || !directory.name.startsWith(chainPrefix)) continue;
-      const entries = await readdir(join(root, directory.name), { withFileTypes: true }).catch(unless('ENOENT'));
-      for (const entry of entries ?? []) if (entry.isFile()) keys.push(`${directory.name}/${entry.name}`);
-    }
-    return keys;
+  async directories() {
+    const entries = await readdir(root, { withFileTypes: true });
+    return entries.filter((entry) => entry.isDirectory() && entry.name.startsWith(chainPrefix)).map(({ name }) => name);
+  },
+  async list(directory) {
+    return (await namesIn(join(root, directory))).map((name) => `${directory}/${name}`);
+  },
+  async firstKeys(directory, prefix, after = '') {
+    const names = (await namesIn(join(root, directory))).filter((name) => name.startsWith(prefix) && name > after);
+    return names
+      .sort()
+      .slice(0, pageKeys)
+      .map((name) => `${directory}/${name}`);
   },
   async get(key) {
     const found = await stat(join(root, key)).catch(unless('ENOENT'));

@@ -11,10 +11,11 @@ import { pause } from '../../lib/time.ts';
 import { confirmed, line, lines } from '../../lib/verb.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { chainBeforeGap } from './archive.ts';
-import { endOf, endTimeOf, readCatalog } from './catalog.ts';
-import type { Catalog, Chain } from './catalog.ts';
+import { readCatalog } from './catalog.ts';
+import { keysIn, outlineOf } from './chain.ts';
+import type { Chain, ChainDir, Outline } from './chain.ts';
 import { openStore } from './location.ts';
-import { prune as pruneChains, removeChainDir } from './prune.ts';
+import { prune as pruneChains, removeKeys } from './prune.ts';
 import { verify as verifyChain } from './replay.ts';
 import type { Reading } from './replay.ts';
 import { restore as restoreTo } from './restore.ts';
@@ -69,7 +70,7 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
   const round = async (known?: Chain): Promise<Chain> => {
     const chain = await ship(shipping, known);
     if (known === undefined) {
-      const value = rowOf(chain);
+      const value = rowOf(outlineOf(chain));
       await report(context, globals.output, {
         value,
         text: () => `history ${value.history} is backed up to zxid ${value.to}\n`,
@@ -119,31 +120,35 @@ async function repeat(
 }
 
 const removeOld = async (store: Store, keepMs: number): Promise<string[]> =>
-  pruneChains(store, await readCatalog(store), keepMs, Date.now());
+  pruneChains(await readCatalog(store), keepMs, Date.now());
 
 /** `gap` describes the transactions that are missing before the chain. */
-type Verified = Chain & { readonly gap?: string | undefined };
+type Verified = Outline & { readonly gap?: string | undefined };
 
 const rowOf = (chain: Verified) => ({
   chain: chain.id,
   history: chain.history,
   from: formatZxid(chain.from.zxid),
   fromTime: iso(chain.time),
-  to: formatZxid(endOf(chain).zxid),
-  toTime: iso(endTimeOf(chain)),
-  segments: chain.segments.length,
+  to: formatZxid(chain.end.zxid),
+  toTime: iso(chain.endTime),
+  segments: chain.segmentCount,
   problem: chain.problem ?? null,
   ...(chain.gap !== undefined && { gap: chain.gap }),
 });
 
-function gapText(before: Chain, after: Chain): string {
+function gapText(before: Outline, after: Outline): string {
   const [{ history, to, toTime }, { from, fromTime }] = [rowOf(before), rowOf(after)];
   return `history ${history} cannot be restored to a point between ${to} (${toTime}) and ${from} (${fromTime})`;
 }
 
 /** Prints the backup's catalog, and returns the number of entries that have a problem. */
-async function show({ location, globals, context }: Call, { chains, others }: Catalog): Promise<number> {
-  const unreadable = others.flatMap(({ id, history, problem }) => (problem ? [{ chain: id, history, problem }] : []));
+async function show(
+  { location, globals, context }: Call,
+  chains: readonly Verified[],
+  damaged: readonly ChainDir[],
+): Promise<number> {
+  const unreadable = damaged.map(({ id, history, problem }) => ({ chain: id, history, problem }));
   const rows = [...chains.map(rowOf), ...unreadable];
   if (rows.length === 0) throw new Error(`there is no backup in ${location}`);
   const spans = chains.map(rowOf).map((row) => {
@@ -156,7 +161,13 @@ async function show({ location, globals, context }: Call, { chains, others }: Ca
 }
 
 export async function list(call: Call): Promise<void> {
-  await show(call, await readCatalog(await openStore(call.location, call.context.env)));
+  const catalog = await readCatalog(await openStore(call.location, call.context.env));
+  const chains: Outline[] = [];
+  for (const head of catalog.chains) {
+    const chain = await catalog.outline(head);
+    if (!chain.isRemoved) chains.push(chain);
+  }
+  await show(call, chains, await catalog.damaged());
 }
 
 async function reading<T>({ location, context }: Call, work: (reading: Reading) => Promise<T>): Promise<T> {
@@ -168,15 +179,18 @@ async function reading<T>({ location, context }: Call, work: (reading: Reading) 
 
 export async function verify(call: Call): Promise<void> {
   const verified = await reading(call, async (from) => {
-    const { chains, others } = await readCatalog(from.store);
-    const judged: Verified[] = [];
-    for (const chain of chains) {
-      const before = await chainBeforeGap(from.store, chains, chain);
-      judged.push({ ...chain, problem: await verifyChain(from, chain), gap: before && gapText(before, chain) });
+    const catalog = await readCatalog(from.store);
+    const chains: Verified[] = [];
+    for (const head of catalog.chains) {
+      const before = await chainBeforeGap(catalog, head);
+      const chain = await catalog.open(head);
+      const outline = outlineOf(chain);
+      if (outline.isRemoved) continue;
+      chains.push({ ...outline, problem: await verifyChain(from, chain), gap: before && gapText(before, outline) });
     }
-    return { chains: judged, others };
+    return { chains, damaged: await catalog.damaged() };
   });
-  const problems = await show(call, verified);
+  const problems = await show(call, verified.chains, verified.damaged);
   if (problems > 0) throw new ProblemsFound(`${counted(problems, 'chain')} cannot be restored to the end`);
   const gaps = verified.chains.filter(({ gap }) => gap !== undefined).length;
   const verdict = gaps === 0 ? 'no damage found' : `the backup has ${counted(gaps, 'gap')}`;
@@ -204,11 +218,13 @@ export async function prune(call: Call, { keep, history }: { keep?: number; hist
 
 async function removeHistory({ location, context, globals }: Call, store: Store, history: string): Promise<string[]> {
   const { chains, others } = await readCatalog(store);
-  const directories = [...chains, ...others].filter((directory) => directory.history === history);
+  const directories: ChainDir[] = chains.filter((chain) => chain.history === history);
+  for (const other of others)
+    if (other.history === history && (await keysIn(store, other)).length > 0) directories.push(other);
   if (directories.length === 0)
     throw new UsageError(`no backup at this location has the history id ${history}; see corral backup list`);
   if (!(await confirmed(context, { yes: globals.yes }, `Remove all backups of history ${history} from ${location}`)))
     return [];
-  for (const directory of directories) await removeChainDir(store, directory);
+  for (const directory of directories) await removeKeys(store, await keysIn(store, directory));
   return directories.map(({ id }) => id);
 }
