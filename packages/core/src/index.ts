@@ -1,4 +1,6 @@
 export type * from './log/txn.ts';
+export { defaultThresholds } from './base/thresholds.ts';
+export type { Thresholds } from './base/thresholds.ts';
 export type { Files } from './log/files.ts';
 export { SnapshotNode } from './log/snapshot-node.ts';
 // Transaction logs, snapshots and recovery.
@@ -30,7 +32,7 @@ export { ConfigFiles } from './hosting/config-files.ts';
 export type { ConfigKind } from './hosting/config-files.ts';
 export { Disk } from './hosting/disk.ts';
 export { DiskBudget } from './hosting/disk-budget.ts';
-export type { BudgetEvent } from './hosting/disk-budget.ts';
+export type { BudgetEvent, BudgetParts } from './hosting/disk-budget.ts';
 export { SnapshotCancelled } from './hosting/snapshot-fence.ts';
 export { LogWriter } from './hosting/log-writer.ts';
 export { MemoryDisk } from './hosting/memory-disk.ts';

@@ -5,6 +5,7 @@ import type { Digester } from '../acl/schemes.ts';
 import type { ThrottleOptions } from '../limits/throttle.ts';
 import type { PasswordOptions } from '../sessions/passwords.ts';
 import type { NativeCrc32 } from '../tree/tree-digest.ts';
+import type { ThresholdOptions } from '../base/thresholds.ts';
 
 interface SaslOptions {
   /** Starts a SASL exchange; the host supplies users and nonces. Undefined when this server knows no users. */
@@ -17,7 +18,7 @@ interface SaslOptions {
   readonly allowsFailed: boolean;
 }
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends ThresholdOptions {
   readonly serverId: number;
   readonly tickMs: number;
   readonly minSessionTimeoutMs: number;

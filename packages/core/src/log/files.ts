@@ -3,6 +3,8 @@
 
 /** Every failure is thrown as an Error whose `code` is the errno name (ENOENT, EIO, ...). */
 export interface Files {
+  /** Bytes that a scan of a log reads at once; 1 MiB by default. */
+  readonly scanBytes?: number;
   /** Plain file names in a directory; empty when the directory does not exist. */
   list(dir: string): string[];
   /** Size in bytes. */

@@ -7,7 +7,7 @@ import { linkOrCopy } from './files.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { logEndBytes, logFileHeader, logHeaderBytes } from './log-codec.ts';
 import { findCut } from './log-cut.ts';
-import { LogScanner } from './log-scanner.ts';
+import { LogScanner, logSourceOf } from './log-scanner.ts';
 import type { LogSource } from './log-scanner.ts';
 
 /** The directory for the history that a TRUNC or SNAP replaces. */
@@ -129,10 +129,10 @@ export function directoriesAside(
   return free;
 }
 
-const sourceOf = (files: Files, { dir, name, bytes }: Saved): LogSource => ({
-  size: bytes?.length ?? files.size(`${dir}/${name}`),
-  read: (at, length) => bytes?.subarray(at, at + length) ?? files.read(`${dir}/${name}`, at, length),
-});
+const sourceOf = (files: Files, { dir, name, bytes }: Saved): LogSource =>
+  bytes === undefined
+    ? logSourceOf(files, `${dir}/${name}`)
+    : { size: bytes.length, read: (at, length) => bytes.subarray(at, at + length) };
 
 function isSame(one: LogSource, other: LogSource): boolean {
   if (one.size !== other.size) return false;

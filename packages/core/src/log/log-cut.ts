@@ -4,7 +4,7 @@ import type { Zxid } from '@corral/protocol';
 import { unlessFull } from './files.ts';
 import type { Files } from './files.ts';
 import { logEndBytes, logFileHeader, logHeaderBytes } from './log-codec.ts';
-import { LogScanner } from './log-scanner.ts';
+import { LogScanner, logSourceOf } from './log-scanner.ts';
 
 /** The position at which a log is truncated. */
 interface Cut {
@@ -18,7 +18,7 @@ interface Cut {
 }
 
 export function findCut(files: Files, path: string, zxid: number): Cut {
-  const scanner = new LogScanner({ size: files.size(path), read: (at, length) => files.read(path, at, length) });
+  const scanner = new LogScanner(logSourceOf(files, path));
   let cut: Cut = { path, offset: logHeaderBytes, last: undefined };
   for (let record = scanner.next(); record !== undefined && record.zxid <= zxid; record = scanner.next())
     cut = { path, offset: record.end, last: record.zxid, lastOffset: record.offset };

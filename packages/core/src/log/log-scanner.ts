@@ -5,15 +5,24 @@
 import type { Zxid } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
 import { blankRestOfMark, isMarkStart, markBytes, markFirstByte, readCutMark, readMark } from './durable-mark.ts';
+import type { Files } from './files.ts';
 import { endOfRecord, logEndBytes, logHeaderBytes, logHeaderProblem, recordPrefixBytes } from './log-codec.ts';
 import { readOpenHeader } from './open-header.ts';
 import { peekZxid, txnHeaderBytes } from './txn-codec.ts';
 
 export interface LogSource {
   readonly size: number;
+  /** See `Files.scanBytes`. */
+  readonly scanBytes?: number | undefined;
   /** Up to `length` bytes at `offset`; shorter only at the end of the file. */
   read(offset: number, length: number): Uint8Array;
 }
+
+export const logSourceOf = (files: Files, path: string): LogSource => ({
+  size: files.size(path),
+  scanBytes: files.scanBytes,
+  read: (offset, length) => files.read(path, offset, length),
+});
 
 /** A record; payload = bytes[start, payloadEnd), valid until the next call. `end` is where the next record begins. */
 export interface LogRecord {
@@ -46,7 +55,7 @@ export type LogEnd =
     }
   | { readonly kind: 'header'; readonly offset: 0; readonly reason: string };
 
-const windowBytes = 1 << 20;
+const defaultScanBytes = 1 << 20;
 /** Record size limit, four times the largest request, so that a corrupt length cannot cause a read of gigabytes. */
 const recordBytesMax = 1 << 28;
 /** A disk persists whole sectors; a hole left by power loss starts and ends at their borders. */
@@ -72,6 +81,7 @@ export class LogScanner {
   /** If the log was never closed: the offset from which a write may have been in flight, according to its header. */
   readonly openFrom: number | undefined;
   readonly #source: LogSource;
+  readonly #windowBytes: number;
   #window: Uint8Array = new Uint8Array(0);
   #windowAt = 0;
   #at: number;
@@ -81,6 +91,7 @@ export class LogScanner {
   constructor(source: LogSource, from: number = logHeaderBytes) {
     this.#at = from;
     this.#source = source;
+    this.#windowBytes = source.scanBytes ?? defaultScanBytes;
     if (source.size === 0) {
       this.#end = { kind: 'empty', offset: 0 };
       return;
@@ -130,7 +141,7 @@ export class LogScanner {
   #view(offset: number, length: number): Uint8Array {
     const wanted = Math.min(length, this.#source.size - offset);
     if (offset < this.#windowAt || offset + wanted > this.#windowAt + this.#window.length) {
-      this.#window = this.#source.read(offset, Math.max(wanted, windowBytes));
+      this.#window = this.#source.read(offset, Math.max(wanted, this.#windowBytes));
       this.#windowAt = offset;
     }
     const start = offset - this.#windowAt;
@@ -189,11 +200,11 @@ export class LogScanner {
   /** The highest durable offset in any durability mark at or after `offset`, or in the header; -1 if there is none. */
   #confirmedTo(offset: number): number {
     let durableTo = this.openFrom ?? -1;
-    for (let block = offset; block < this.#source.size; block += windowBytes) {
-      const bytes = this.#source.read(block, windowBytes + markBytes);
+    for (let block = offset; block < this.#source.size; block += this.#windowBytes) {
+      const bytes = this.#source.read(block, this.#windowBytes + markBytes);
       for (
         let at = bytes.indexOf(markFirstByte);
-        at >= 0 && at < windowBytes;
+        at >= 0 && at < this.#windowBytes;
         at = bytes.indexOf(markFirstByte, at + 1)
       ) {
         const found = readMark(bytes, at, block + at) ?? readCutMark(bytes, at, block + at, offset);
@@ -207,7 +218,7 @@ export class LogScanner {
   #dataEnd(offset: number): number {
     let end = this.#source.size;
     while (end > offset) {
-      const start = Math.max(offset, end - windowBytes);
+      const start = Math.max(offset, end - this.#windowBytes);
       const bytes = this.#source.read(start, end - start);
       let at = bytes.length;
       while (at > 0 && bytes[at - 1] === 0) at--;
@@ -220,9 +231,9 @@ export class LogScanner {
   /** Searches for the first intact record at or after `from`. */
   #findRecord(from: number, dataEnd: number): { offset: number; zxid: Zxid } | undefined {
     const smallest = recordPrefixBytes + txnHeaderBytes + 1;
-    for (let block = from; block + smallest <= dataEnd; block += windowBytes) {
-      const bytes = this.#source.read(block, windowBytes + recordPrefixBytes);
-      const last = Math.min(windowBytes, bytes.length - recordPrefixBytes + 1, dataEnd - block);
+    for (let block = from; block + smallest <= dataEnd; block += this.#windowBytes) {
+      const bytes = this.#source.read(block, this.#windowBytes + recordPrefixBytes);
+      const last = Math.min(this.#windowBytes, bytes.length - recordPrefixBytes + 1, dataEnd - block);
       for (let at = 0; at < last; at++) {
         if ((bytes[at] | bytes[at + 1] | bytes[at + 2] | bytes[at + 3]) !== 0) continue;
         const length = int(bytes, at + 8);

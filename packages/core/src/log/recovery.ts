@@ -10,7 +10,7 @@ import type { NamedFile } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import * as faults from './log-faults.ts';
 import { logHeaderBytes } from './log-codec.ts';
-import { LogScanner } from './log-scanner.ts';
+import { LogScanner, logSourceOf } from './log-scanner.ts';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
 import { checkNewestLog, isNewestLog, missingLogs, newerSnapshot } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
@@ -221,8 +221,7 @@ class Recovery<T extends RecoveryTarget> {
   }
 
   #scan(path: string): LogScanner {
-    const files = this.#files;
-    return new LogScanner({ size: files.size(path), read: (offset, length) => files.read(path, offset, length) });
+    return new LogScanner(logSourceOf(this.#files, path));
   }
 
   #replayFile(log: NamedFile, following: NamedFile | undefined, target: T, unproven: Set<number>): void {

@@ -5,6 +5,7 @@ import { JuteWriter, records } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
 import type { SnapshotNode } from './snapshot-node.ts';
+import { defaultThresholds } from '../base/thresholds.ts';
 
 /** Magic number that starts a snapshot: ASCII "ZKSN". */
 export const snapshotMagic = 0x5a4b534e;
@@ -45,7 +46,7 @@ export class SnapshotWriter {
   #summed = 0;
   #finished = false;
 
-  constructor(form: SnapshotForm = 'file', chunkBytes: number = 64 * 1024) {
+  constructor(form: SnapshotForm = 'file', chunkBytes: number = defaultThresholds.snapshotChunkBytes) {
     this.#form = form;
     this.#chunkBytes = chunkBytes;
     this.#w = new JuteWriter(Math.min(chunkBytes, firstBytes), (bytes) => this.#allocate(bytes));

@@ -14,7 +14,7 @@ import { SessionIds } from '../sessions/session-id.ts';
 import { SessionTable } from '../sessions/session-table.ts';
 import type { State } from '../state/state.ts';
 import { ReplicaStats } from '../contract/stats.ts';
-import { WatchTable, swept } from '../watches/watch-table.ts';
+import { WatchTable } from '../watches/watch-table.ts';
 import { Admission } from './requests/admit.ts';
 import type { Next } from './requests/admit.ts';
 import { Arena } from './context/arena.ts';
@@ -32,7 +32,7 @@ import { Outstanding } from './context/outstanding.ts';
 import { Proposals } from './writes/proposals.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Throttle } from '../limits/throttle.ts';
-import { WorkBudget, costs, unitsPerTurn } from './connection/work-budget.ts';
+import { WorkBudget, costs } from './connection/work-budget.ts';
 import { inFlightBytesMax } from './writes/write-queue.ts';
 import { AccessGuard } from './context/access-guard.ts';
 import { SessionPasswords } from '../sessions/passwords.ts';
@@ -40,6 +40,7 @@ import { isKeeperWrite } from './keeper-format/lowering.ts';
 import { keeperHandlers } from './keeper/handlers.ts';
 import { prepareKeeperWrite, serverOpcode } from './keeper/prepare.ts';
 import { VirtualNodes } from './keeper/virtual-nodes.ts';
+import { thresholdsOf } from '../base/thresholds.ts';
 
 /** State from the previous role. Statistics, watches and the session id counter carry over; local sessions do not. */
 export interface Before {
@@ -107,11 +108,13 @@ export class Pipeline implements Next {
     });
     const permissions = new Permissions(schemes, options.skipAcl);
     const { roster = { key: '', isAllCorral: true } } = ordering;
-    const work = new WorkBudget(() => host.requestTurn());
+    const thresholds = thresholdsOf(options);
+    const work = new WorkBudget(() => host.requestTurn(), thresholds.clientUnitsPerTurn);
     const audited = host.probe?.audited;
     before?.audit?.abandon();
     return {
       options,
+      thresholds,
       host,
       state,
       tree: state.tree,
@@ -200,9 +203,9 @@ export class Pipeline implements Next {
 
   /** Continues the work that exceeded the budget of the previous event loop turn. */
   turn(): void {
-    const { work, watches, sessions, locals } = this.ctx;
+    const { work, watches, sessions, locals, thresholds } = this.ctx;
     // The sweep must keep up with the watches that the last turn may have added.
-    const entries = swept.perTurn + Math.min(work.spent, unitsPerTurn) / costs.watch;
+    const entries = thresholds.sweptPerTurn + Math.min(work.spent, thresholds.clientUnitsPerTurn) / costs.watch;
     work.turn();
     if (!watches.sweep(entries)) work.ask();
     if (this.ctx.tree.memory.slice()) work.ask();

@@ -6,6 +6,7 @@
 
 import type { SessionId } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
+import { defaultThresholds } from '../base/thresholds.ts';
 
 /** local: known to one server only. upgrading: its createSession is in flight. */
 export type SessionScope = 'global' | 'local' | 'upgrading';
@@ -27,8 +28,6 @@ export interface Session {
 }
 
 const noBucket = 0;
-/** Maximum number of sessions that one call of `expire` expires. */
-const expiredMax = 500;
 
 export class SessionTable {
   readonly #tickMs: number;
@@ -38,7 +37,7 @@ export class SessionTable {
   #clock = 0;
   #lastNow: number | undefined;
   #nextBucket: number;
-  /** True if the last call of `expire` hit `expiredMax`, so more sessions may be due. */
+  /** True if the last call of `expire` hit its limit, so more sessions may be due. */
   hasMore = false;
 
   constructor(tickMs: number, scope: SessionScope = 'global') {
@@ -127,11 +126,11 @@ export class SessionTable {
    * Call at least once per tick, after pending input, and again in the next turn while `hasMore`: a million sessions
    * may expire at once.
    */
-  expire(): Session[] {
+  expire(expiredMax: number = defaultThresholds.expiredPerTurn): Session[] {
     const expired: Session[] = [];
     this.hasMore = false;
     while (this.#nextBucket <= this.#clock && !this.hasMore) {
-      this.hasMore = !this.#empty(this.#nextBucket, expired);
+      this.hasMore = !this.#empty(this.#nextBucket, expired, expiredMax);
       if (!this.hasMore) this.#nextBucket += this.#tickMs;
     }
     return expired;
@@ -167,7 +166,7 @@ export class SessionTable {
   }
 
   /** Expires or reschedules the sessions of a bucket. Returns false if it stopped early at `expiredMax`. */
-  #empty(bucket: number, expired: Session[]): boolean {
+  #empty(bucket: number, expired: Session[], expiredMax: number): boolean {
     const sessions = this.#buckets.get(bucket);
     if (sessions === undefined) return true;
     for (const session of sessions) {

@@ -9,6 +9,7 @@ import { SnapshotWriter, nodeFixedBytes } from '../log/snapshot-writer.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import type { State } from './state.ts';
 import { FrozenTree } from '../tree/frozen-tree.ts';
+import { thresholdsOf } from '../base/thresholds.ts';
 
 /**
  * The default snapCount is the tree size divided by `snapshotBytesPerTxn`, and at least `snapCountMin`. So the snapshot
@@ -20,7 +21,7 @@ const snapshotBytesPerTxn = 500;
 /** A point-in-time snapshot that the caller reads in chunks while the state keeps changing. */
 export function snapshotOf(
   { tree, sessions }: State,
-  options: Pick<ReplicaOptions, 'digestEnabled' | 'serializeLastZxid'>,
+  options: Pick<ReplicaOptions, 'digestEnabled' | 'serializeLastZxid' | 'thresholds'>,
   form: SnapshotForm = 'file',
   zxid: Zxid = tree.lastZxid,
 ): SnapshotSource {
@@ -29,7 +30,7 @@ export function snapshotOf(
     ...(options.digestEnabled ? { digest: tree.digest.value } : {}),
     ...(options.serializeLastZxid ? { lastZxid: zxid } : {}),
   };
-  const writer = new SnapshotWriter(form);
+  const writer = new SnapshotWriter(form, thresholdsOf(options).snapshotChunkBytes);
   writer.begin(
     [...sessions.values()].filter((s) => s.persisted).map((s) => [s.id, s.timeoutMs] as const),
     tree.acls.entries(),

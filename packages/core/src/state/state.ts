@@ -22,7 +22,7 @@ import { AccessKeeper } from '../access/keeper.ts';
 
 export type StateOptions = Pick<
   ReplicaOptions,
-  'tickMs' | 'extendedTypes' | 'emulate353' | 'seed' | 'crc32' | 'loading' | 'inFlightBytesMax'
+  'tickMs' | 'extendedTypes' | 'emulate353' | 'seed' | 'crc32' | 'loading' | 'inFlightBytesMax' | 'thresholds'
 >;
 
 /** Notified of state changes while the server serves clients. */

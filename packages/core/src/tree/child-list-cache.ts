@@ -3,12 +3,17 @@
 
 import type { JuteWriter } from '@corral/protocol';
 
-const cachedBytes = { min: 64 << 10, max: 2 << 20 };
+const cachedBytesMax = 2 << 20;
 
 export class ChildListCache {
+  readonly #bytesMin: number;
   /** The parent of the last long list, while its children have not changed; otherwise -1. */
   #parent = -1;
   #names: Uint8Array | undefined;
+
+  constructor(bytesMin: number) {
+    this.#bytesMin = bytesMin;
+  }
 
   get(parent: number): Uint8Array | undefined {
     return parent === this.#parent ? this.#names : undefined;
@@ -16,7 +21,7 @@ export class ChildListCache {
 
   /** Notes a list that was written from `start` on. Only a repeated one is copied, so a changing queue pays nothing. */
   written(parent: number, out: JuteWriter, start: number): void {
-    if (out.length - start < cachedBytes.min || out.length - start > cachedBytes.max) return;
+    if (out.length - start < this.#bytesMin || out.length - start > cachedBytesMax) return;
     this.#names = parent === this.#parent ? new Uint8Array(out.bytes.subarray(start, out.length)) : undefined;
     this.#parent = parent;
   }

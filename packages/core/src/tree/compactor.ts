@@ -1,6 +1,8 @@
 // Decides when a part of the tree is compacted, and runs that work in slices. Compaction moves bytes but changes no node
 // and no node index, so snapshots and scans in progress do not notice it.
 
+import type { Thresholds } from '../base/thresholds.ts';
+
 /** A compaction in progress. It yields the work that it has done, in bytes copied; the tree may change at each yield. */
 export type Compaction = Generator<number, void>;
 
@@ -16,26 +18,21 @@ export interface Compactable {
 /** True if the unused memory is worth moving the used memory for. */
 export const isSparse = (held: number, unused: number): boolean => 4 * unused > held - unused;
 
-/** Unused memory that a part may always keep. */
-const toleratedBytes = 2 << 20;
 /** A part that is mostly unused, by more than this, does not wait for the next tick. */
 const urgentBytes = 32 << 20;
-/** Work per slice: about 1 ms. */
-const bytesPerSlice = 1 << 20;
-
-const isDue = ({ heldBytes, unusedBytes }: Compactable): boolean =>
-  unusedBytes > toleratedBytes && isSparse(heldBytes, unusedBytes);
 
 function* inTurn(parts: readonly Compactable[]): Compaction {
   for (const part of parts) yield* part.compact();
 }
 
 export class Compactor {
+  readonly #thresholds: Thresholds;
   readonly #parts: readonly Compactable[];
   #running: Compaction | undefined;
 
   /** `values` is the only part that writes can leave unused as fast as they arrive. */
-  constructor(values: Compactable, ...tables: readonly Compactable[]) {
+  constructor(thresholds: Thresholds, values: Compactable, ...tables: readonly Compactable[]) {
+    this.#thresholds = thresholds;
     this.#parts = [values, ...tables];
   }
 
@@ -53,12 +50,14 @@ export class Compactor {
 
   /** Starts a compaction if one is due. One per tick bounds the cost under constant churn. True if `slice` has work. */
   tick(): boolean {
+    const isDue = ({ heldBytes, unusedBytes }: Compactable): boolean =>
+      unusedBytes > this.#thresholds.unusedBytesMax && isSparse(heldBytes, unusedBytes);
     if (this.#parts.some(isDue)) this.#running ??= inTurn(this.#parts.filter(isDue));
     return this.#running !== undefined;
   }
 
   /** Continues the compaction, which invalidates all borrowed bytes and pages. True if work is left. */
-  slice(bytesMax: number = bytesPerSlice): boolean {
+  slice(bytesMax: number = this.#thresholds.compactionSliceBytes): boolean {
     if (this.#running === undefined) {
       const values = this.#parts[0];
       if (values.unusedBytes <= urgentBytes || 2 * values.unusedBytes <= values.heldBytes) return false;

@@ -8,6 +8,8 @@ import { PathIndex, hashPath } from './path-index.ts';
 import { RowTable, int } from './row-table.ts';
 import type { long } from './row-table.ts';
 import { ValueSlab } from './value-slab.ts';
+import { defaultThresholds } from '../base/thresholds.ts';
+import type { Thresholds } from '../base/thresholds.ts';
 
 type Long = (typeof long)[keyof typeof long];
 type Int = (typeof int)[keyof typeof int];
@@ -19,17 +21,21 @@ const slash = 47;
 const noBytes = new Uint8Array(0);
 
 export class NodeStore extends RowTable {
-  readonly slab: ValueSlab = new ValueSlab(this);
-  readonly childLists: ChildListCache = new ChildListCache();
+  readonly slab: ValueSlab;
+  readonly childLists: ChildListCache;
   readonly #seed: number;
-  readonly #index = new PathIndex();
-  readonly memory: Compactor = new Compactor(this.slab, this, this.#index);
+  readonly #index: PathIndex;
+  readonly memory: Compactor;
   /** Nodes loaded from a snapshot that are not yet in the path index, and their path hashes. */
   readonly #unlisted = { count: 0, nodes: new Int32Array(unlistedMax), hashes: new Int32Array(unlistedMax) };
 
-  constructor(seed: number) {
+  constructor(seed: number, thresholds: Thresholds = defaultThresholds) {
     super();
     this.#seed = seed;
+    this.slab = new ValueSlab(this, thresholds.compactionSliceBytes);
+    this.childLists = new ChildListCache(thresholds.childListBytesMin);
+    this.#index = new PathIndex(thresholds.shardedFrom);
+    this.memory = new Compactor(thresholds, this.slab, this, this.#index);
   }
 
   // Access to the fields of a node's row.

@@ -6,6 +6,7 @@
 
 import type { Compactable, Compaction } from './compactor.ts';
 import { Slab } from './slab.ts';
+import { defaultThresholds } from '../base/thresholds.ts';
 
 /**
  * The secret seed makes it hard for a client to choose paths that collide. The shift matters: without it, as in FNV, only the low
@@ -26,8 +27,6 @@ export interface Paths {
 }
 
 const firstSlots = 64;
-/** Number of entries at which the table is split into shards. */
-const shardedFrom = 1 << 14;
 /** A shard of at most this many slots does not shrink. */
 const keptSlots = 256;
 const shardBits = 10;
@@ -42,6 +41,11 @@ export class PathIndex implements Compactable {
   #counts = [0];
   /** Keeps the result of `warm`, so that the compiler does not eliminate its reads. */
   #warmed = 0;
+  readonly #shardedFrom: number;
+
+  constructor(shardedFrom: number = defaultThresholds.shardedFrom) {
+    this.#shardedFrom = shardedFrom;
+  }
 
   #shardOf(hash: number): number {
     return (hash >>> shardShift) & (this.#shards.length - 1);
@@ -70,7 +74,7 @@ export class PathIndex implements Compactable {
 
   /** Inserts a node. Returns true if another node has the same hash. */
   add(hash: number, node: number): boolean {
-    if (this.#shards.length === 1 && this.#counts[0] === shardedFrom) this.#cut();
+    if (this.#shards.length === 1 && this.#counts[0] === this.#shardedFrom) this.#cut();
     const shard = this.#shardOf(hash);
     // Keep the load factor at most 5/8. Above it, probes for a missing path quickly get long.
     if (16 * ++this.#counts[shard] > 5 * this.#shards[shard].length) this.#resize(shard, 2);

@@ -13,8 +13,9 @@ import type { OwnerKind, OwnerOptions } from './owner.ts';
 import { TreeDigest } from './tree-digest.ts';
 import type { NativeCrc32 } from './tree-digest.ts';
 import { nodeBytes } from './tree-size.ts';
+import type { ThresholdOptions } from '../base/thresholds.ts';
 
-export interface TreeOptions extends OwnerOptions {
+export interface TreeOptions extends OwnerOptions, ThresholdOptions {
   readonly hashSeed: number;
   readonly crc32?: NativeCrc32 | undefined;
 }
@@ -43,7 +44,7 @@ export abstract class ReadView {
 
   constructor(options: TreeOptions) {
     this.#options = options;
-    this.nodes = new NodeStore(options.hashSeed);
+    this.nodes = new NodeStore(options.hashSeed, options.thresholds);
     this.memory = this.nodes.memory;
     this.digest = new TreeDigest(this.nodes, options.crc32);
   }

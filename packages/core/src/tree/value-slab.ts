@@ -8,14 +8,16 @@ import { Slab } from './slab.ts';
 /** The work of reading a row, and the overhead of moving a block, in bytes that could be copied instead. */
 const rowCost = 32;
 const moveCost = 128;
-const bytesPerStep = 1 << 16;
+const stepsPerSlice = 16;
 
 export class ValueSlab extends Slab implements Compactable {
   readonly #rows: RowTable;
+  readonly #stepBytes: number;
 
-  constructor(rows: RowTable) {
+  constructor(rows: RowTable, sliceBytes: number) {
     super();
     this.#rows = rows;
+    this.#stepBytes = sliceBytes / stepsPerSlice;
   }
 
   *compact(): Compaction {
@@ -27,7 +29,7 @@ export class ValueSlab extends Slab implements Compactable {
       if (rows.isLive(node))
         work +=
           this.#evacuate(node, int.pathAddress, int.pathLength) + this.#evacuate(node, int.dataAddress, int.dataLength);
-      if (work < bytesPerStep) continue;
+      if (work < this.#stepBytes) continue;
       yield work;
       work = 0;
     }

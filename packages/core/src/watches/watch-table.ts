@@ -17,8 +17,8 @@ const kindBits = 4;
 
 /** Memory of a watch entry without its path, in bytes: measured, rounded up. */
 const entryBytes = 100;
-/** Entries of closed connections that are removed at the close, at least in each later turn, and when memory is full. */
-export const swept = { atClose: 8, perTurn: 200, atLimit: 5000 } as const;
+/** Entries of closed connections that are removed at the close, and when memory is full. */
+export const swept = { atClose: 8, atLimit: 5000 } as const;
 /**
  * The length above which a watcher's path list is compacted: 1.5 to 2.5 times its live entries. The factor varies by
  * watcher, or all clients that watch the same paths would compact during the same event.

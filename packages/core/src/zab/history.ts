@@ -8,6 +8,7 @@ import { beginningOf } from '../base/beginning.ts';
 import { invariant } from '../base/invariant.ts';
 import { followsInZab, isEpochStart } from '../base/continuity.ts';
 import { EntryRing } from './entry-ring.ts';
+import { defaultThresholds } from '../base/thresholds.ts';
 
 export { followsInZab, isEpochStart };
 
@@ -16,6 +17,7 @@ export interface HistoryLimits {
   readonly entries: number;
   /** Size above which committed entries are dropped, even if fewer than `entries` remain. */
   readonly bytes: number;
+  readonly epochEnds?: number;
 }
 
 /** The last transaction of a finished epoch. */
@@ -25,7 +27,6 @@ interface EpochEnd {
   readonly beginning: Uint8Array | undefined;
 }
 
-const epochEndsMax = 64;
 const backoffMinMs = 1000;
 const backoffMaxMs = 30_000;
 /** The backoff resets after this time without a snapshot request. */
@@ -126,7 +127,8 @@ export class History {
     const entry = this.at(this.length - 1);
     // A copy, because the memory of an evicted entry is reused.
     const end = { zxid: this.last, beginning: entry && beginningOf(entry).slice() };
-    this.#epochEnds = [...this.#epochEnds, end].slice(-epochEndsMax);
+    const { epochEnds = defaultThresholds.epochEndsMax } = this.#limits;
+    this.#epochEnds = [...this.#epochEnds, end].slice(-epochEnds);
   }
 
   /** Index of the first entry after `zxid`; `length` if there is none. */

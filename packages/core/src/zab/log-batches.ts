@@ -54,10 +54,11 @@ export class LogBatches {
     accepted: (zxid: Zxid) => void,
     unneeded: () => Zxid,
     batchBytesMax = Infinity,
+    segmentBytes?: number,
   ) {
     this.#batchBytesMax = batchBytesMax;
     this.#unneeded = unneeded;
-    this.#segments = new LogSegments(host.probe?.recycled);
+    this.#segments = new LogSegments(host.probe?.recycled, segmentBytes);
     this.#host = host;
     this.#nextOp = nextOp;
     this.#accepted = accepted;

@@ -4,6 +4,7 @@
 import { JuteWriter, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
+import { defaultThresholds } from '../base/thresholds.ts';
 
 interface Segment {
   readonly memory: Uint8Array;
@@ -14,8 +15,6 @@ interface Segment {
 }
 
 const segmentBytesMin = 256;
-/** Log buffers (segments) double up to this size, to save memory when writes are few. Only large batches exceed it. */
-const segmentBytes = 1 << 18;
 const freeBytesMax = 32 << 20;
 
 export class LogSegments {
@@ -30,8 +29,10 @@ export class LogSegments {
   #batch = 1;
   #zxid = zxidZero;
   readonly #released: ((memory: Uint8Array) => void) | undefined;
+  readonly #segmentBytes: number;
 
-  constructor(released?: (memory: Uint8Array) => void) {
+  constructor(released?: (memory: Uint8Array) => void, segmentBytes: number = defaultThresholds.segmentBytes) {
+    this.#segmentBytes = segmentBytes;
     this.#released = released;
     this.out = new JuteWriter(segmentBytesMin, (bytes) => this.#next(bytes));
     this.#current = { memory: this.out.bytes, highest: zxidZero, batch: 0 };
@@ -72,7 +73,7 @@ export class LogSegments {
   }
 
   #next(needed: number): Uint8Array {
-    const usual = Math.min(2 * this.#current.memory.length, segmentBytes);
+    const usual = Math.min(2 * this.#current.memory.length, this.#segmentBytes);
     const bytes = Math.max(usual, 2 ** Math.ceil(Math.log2(needed)));
     const at = this.#free.findLastIndex(({ length }) => length >= bytes);
     const memory = at < 0 ? new Uint8Array(bytes) : this.#free.splice(at, 1)[0];

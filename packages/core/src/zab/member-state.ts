@@ -16,6 +16,8 @@ import { VoteRight } from './vote-right.ts';
 import type { NoVoteReason } from './vote-right.ts';
 import { ZabStats } from './zab-stats.ts';
 import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
+import { thresholdsOf } from '../base/thresholds.ts';
+import type { Thresholds } from '../base/thresholds.ts';
 
 /** The state recovered from disk at startup. */
 export interface ZabStart {
@@ -33,6 +35,7 @@ type Fields = EnsembleNote['fields'];
 
 export class MemberState {
   readonly options: EnsembleOptions;
+  readonly thresholds: Thresholds;
   readonly history: History;
   readonly epochs: Epochs;
   readonly #configuration: Configuration;
@@ -53,6 +56,7 @@ export class MemberState {
 
   constructor(options: EnsembleOptions, configuration: Configuration, start: ZabStart, host: Host) {
     this.options = options;
+    this.thresholds = thresholdsOf(options);
     this.#configuration = configuration;
     this.#host = host;
     this.trace = new DecisionTrace(host.probe);
@@ -60,7 +64,11 @@ export class MemberState {
     this.epochs = { ...start.epochs };
     this.vote = new VoteRight(start.noVote);
     this.claims = new EpochClaims(options.initLimitMs);
-    this.history = new History({ entries: options.commitLogCount, bytes: options.commitLogBytes });
+    this.history = new History({
+      entries: options.commitLogCount,
+      bytes: options.commitLogBytes,
+      epochEnds: this.thresholds.epochEndsMax,
+    });
     this.restoreHistory(start.history);
   }
 

@@ -57,6 +57,7 @@ export class ZabDisk {
       },
       () => this.#local.history.base,
       batchBytesMax(parts.local.options.commitLogBytes),
+      parts.local.thresholds.segmentBytes,
     );
   }
 

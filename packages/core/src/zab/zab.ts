@@ -5,9 +5,10 @@ import type { EnsembleConfig, Epoch, ForwardedRequest, HandOver, JuteWriter, Ses
 import type { Entry, PeerAddress, PeerLink, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import type { Election } from './election/election.ts';
 import type { ReconfigRequest } from './leading/reconfiguration.ts';
+import type { ThresholdOptions } from '../base/thresholds.ts';
 
 /** Settings of a member. Times in milliseconds. */
-export interface EnsembleOptions {
+export interface EnsembleOptions extends ThresholdOptions {
   readonly sid: number;
   /** The active configuration at startup. */
   readonly config: EnsembleConfig;

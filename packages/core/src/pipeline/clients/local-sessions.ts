@@ -65,7 +65,7 @@ export class LocalSessions {
   expire(): void {
     const { locals, now, stats, host } = this.#ctx;
     locals.observe(now);
-    for (const session of locals.expire()) {
+    for (const session of locals.expire(this.#ctx.thresholds.expiredPerTurn)) {
       session.closing = false;
       if (session.scope !== 'local') continue; // being upgraded: expiry is now the leader's job
       host.probe?.sessions?.expired(session.id, session.touchedAt, this.#ctx.options.serverId, now);

@@ -185,9 +185,9 @@ export class Sessions {
 
   /** Expires timed-out local sessions and, on a leader or standalone server, global ones. */
   expire(): void {
-    const { sessions, locals, work } = this.#ctx;
+    const { sessions, locals, work, thresholds } = this.#ctx;
     const isLeader = this.#parts.proposals !== undefined;
-    if (isLeader) for (const session of sessions.expire()) this.#expired(session);
+    if (isLeader) for (const session of sessions.expire(thresholds.expiredPerTurn)) this.#expired(session);
     this.#locals.expire();
     if ((isLeader && sessions.hasMore) || locals.hasMore) work.ask();
   }

@@ -2,6 +2,8 @@
 // requests wait for the next turn, so that other sockets are read in between. One unit is about 20 ns; costs are
 // estimates, because the core has no clock.
 
+import { defaultThresholds } from '../../base/thresholds.ts';
+
 /** Estimated costs, in units of about 20 ns. */
 export const costs = {
   /** Base cost of a request: framing, lookup and reply. */
@@ -33,13 +35,11 @@ export const costs = {
 /** Converts bytes to work units by a right shift: copying 64 bytes costs one unit. */
 export const bytesShift = 6;
 
-/** Work budget of one event loop turn: about 5 ms. */
-export const unitsPerTurn = 250_000;
 /**
- * A connection that recently used fewer work units than this is served even when the turn's budget is spent, so that
+ * A connection that recently used less than this share of a turn's budget is served even when that is spent, so that
  * pings do not wait for heavy clients.
  */
-const lightClientUnits = unitsPerTurn / 32;
+const lightClientShare = 1 / 32;
 
 /** A consumer of the work budget. */
 export interface Worker {
@@ -51,6 +51,8 @@ export interface Worker {
 
 export class WorkBudget {
   readonly #askForTurn: () => void;
+  readonly #unitsPerTurn: number;
+  readonly #lightClientUnits: number;
   #isAsked = false;
   #turn = 0;
   /** Value of `spent` at which the current connection must yield; Infinity outside `slice`. */
@@ -59,14 +61,16 @@ export class WorkBudget {
   spent = 0;
 
   /** `askForTurn` schedules a new event loop turn, in which the work budget is reset. */
-  constructor(askForTurn: () => void) {
+  constructor(askForTurn: () => void, unitsPerTurn: number = defaultThresholds.clientUnitsPerTurn) {
     this.#askForTurn = askForTurn;
+    this.#unitsPerTurn = unitsPerTurn;
+    this.#lightClientUnits = unitsPerTurn * lightClientShare;
   }
 
   spend(units: number): void {
     this.spent += units;
     // A new event loop turn resets `spent`. Scheduling one costs time, so wait until half of the work limit is used.
-    if (this.spent >= unitsPerTurn / 2) this.ask();
+    if (this.spent >= this.#unitsPerTurn / 2) this.ask();
   }
 
   /** Asks for a new event loop turn, which resets the work budget. Asks at most once per turn. */
@@ -87,20 +91,20 @@ export class WorkBudget {
   }
 
   get isSpent(): boolean {
-    return this.spent >= unitsPerTurn;
+    return this.spent >= this.#unitsPerTurn;
   }
 
   /** Calls `serve` for one of the `waiting` paused connections, limited to its share of this turn's work budget. */
   slice(waiting: number, serve: () => void): void {
-    this.#sliceEnd = this.spent + Math.max(lightClientUnits, unitsPerTurn / waiting);
+    this.#sliceEnd = this.spent + Math.max(this.#lightClientUnits, this.#unitsPerTurn / waiting);
     serve();
     this.#sliceEnd = Infinity;
   }
 
   mustWait(worker: Worker): boolean {
     if (this.spent >= this.#sliceEnd) return true;
-    if (this.spent < unitsPerTurn) return false;
-    return this.spent >= 2 * unitsPerTurn || this.recent(worker) > lightClientUnits;
+    if (this.spent < this.#unitsPerTurn) return false;
+    return this.spent >= 2 * this.#unitsPerTurn || this.recent(worker) > this.#lightClientUnits;
   }
 
   /** Resets the budget for a new event loop turn. */

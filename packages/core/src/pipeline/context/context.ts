@@ -20,9 +20,11 @@ import type { Throttle } from '../../limits/throttle.ts';
 import type { WorkBudget } from '../connection/work-budget.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { SessionPasswords } from '../../sessions/passwords.ts';
+import type { Thresholds } from '../../base/thresholds.ts';
 
 export interface Context {
   readonly options: ReplicaOptions;
+  readonly thresholds: Thresholds;
   readonly host: Host;
   /** The replicated state, changed only by the apply stage. `tree` and `sessions` are shortcuts to its parts. */
   readonly state: State;

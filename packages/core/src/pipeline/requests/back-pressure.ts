@@ -3,9 +3,6 @@
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 
-/** Reads that one connection may queue after a write. Their replies are buffered together, whatever their size. */
-const deferredMax = 32;
-
 /** A connection with this many unread reply bytes is paused while reply memory is scarce. */
 const scarceOutputBytesMax = 65536;
 
@@ -66,5 +63,5 @@ function mustWait(ctx: Context, load: Load, connection: Connection, length: numb
   if (isRevalidating || session?.persisted === false || load.isFull) return true;
   // A large Keeper multiRead stays in the input buffer, which has a memory limit, instead of being queued.
   if (length > ctx.options.frameBytesMax) return true;
-  return deferred >= deferredMax || waiting.length >= ctx.options.outstandingMax;
+  return deferred >= ctx.thresholds.deferredReadsMax || waiting.length >= ctx.options.outstandingMax;
 }

@@ -7,9 +7,6 @@ import type { StateObserver } from '../../state/state.ts';
 import type { Context } from '../context/context.ts';
 import { sendEvent } from '../context/reply.ts';
 
-/** Bytes of watch events after which connections are flushed in the middle of a step. */
-const eventBytesMax = 16 << 20;
-
 export class WatchNotifier implements StateObserver {
   readonly #ctx: Context;
   /** Number of events fired for the current change. */
@@ -86,7 +83,7 @@ export class WatchNotifier implements StateObserver {
       // One step may apply thousands of changes, each with thousands of watchers. Flushing sends the events, or evicts
       // slow readers, before they fill the memory.
       const { eventBytes } = this.#ctx.stats;
-      if (eventBytes - this.#sentBytes < eventBytesMax) return;
+      if (eventBytes - this.#sentBytes < this.#ctx.thresholds.eventBytesMax) return;
       this.#sentBytes = eventBytes;
       this.#ctx.sendNow();
     };

@@ -37,9 +37,6 @@ import { WriteQueue } from './write-queue.ts';
 import type { PreparedMulti } from './prepare-multi.ts';
 import { clientOpcode, isKeeperWrite } from '../keeper-format/lowering.ts';
 
-/** Size limit of the ephemeral list in a closeSession. Listing 100,000 nodes takes longer than deleting them. */
-const listedBytesMax = 65536;
-
 const asTxn = (prepared: Txn | number): Txn =>
   typeof prepared === 'number' ? { kind: 'error', code: prepared } : prepared;
 
@@ -90,8 +87,8 @@ export class Proposals {
 
   closeSession(connection: Connection | undefined, xid: number, id: SessionId): void {
     this.#begin();
-    const { options, outstanding } = this.#ctx;
-    const { count, paths } = outstanding.endSession(id, options.closeSessionPaths ? listedBytesMax : -1);
+    const { options, outstanding, thresholds } = this.#ctx;
+    const { count, paths } = outstanding.endSession(id, options.closeSessionPaths ? thresholds.listedBytesMax : -1);
     this.#ctx.work.spend(count * costs.ended);
     this.#limit.closeAccount(id);
     // A session must close in one transaction, or a client that reconnects under the next leader could find half of its

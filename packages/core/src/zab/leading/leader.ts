@@ -50,7 +50,7 @@ export class Leader implements Role, Leading {
     this.#parts = parts;
     this.#phaseDeadline = local.now + local.options.initLimitMs;
     this.#requests = new LearnerRequests(parts, this);
-    this.#rateLimit = new LearnerRateLimit(() => node.requestTurn());
+    this.#rateLimit = new LearnerRateLimit(() => node.requestTurn(), local.thresholds.learnerUnitsPerTurn);
     this.#ownLog = new SlowLeader(parts);
     const synchronizer = new Synchronizer(parts, this, () => this.#established());
     this.#synchronizer = synchronizer;

@@ -5,24 +5,26 @@ import { packetTypes } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
 import type { LearnerProgress } from './learner-progress.ts';
 
-/** Work budget per event loop turn for all learners together, and the minimum for each, in units of about 5 ns. */
-const unitsPerTurn = 400_000;
-const unitsMin = 20_000;
-/** A request costs more than other packets, because it is prepared, logged and applied. */
+/** Each learner may use at least this share of the budget. */
+const shareMin = 1 / 20;
+/** Costs in units of about 5 ns. A request costs more than other packets, because it is prepared, logged and applied. */
 const costs = { packet: 60, request: 2000 } as const;
 /** Converts bytes to units of the read budget: 8 bytes cost one unit. */
 const bytesShift = 3;
 
 export class LearnerRateLimit {
   readonly #askForTurn: () => void;
+  readonly #unitsPerTurn: number;
   #waiting: LearnerProgress[] = [];
   #turn = 0;
   /** Work units used by all learners in this event loop turn. */
   #spent = 0;
-  #allowance = unitsMin;
+  #allowance: number;
 
-  constructor(askForTurn: () => void) {
+  constructor(askForTurn: () => void, unitsPerTurn: number) {
     this.#askForTurn = askForTurn;
+    this.#unitsPerTurn = unitsPerTurn;
+    this.#allowance = unitsPerTurn * shareMin;
   }
 
   received(learner: LearnerProgress, bytes: number): void {
@@ -44,7 +46,7 @@ export class LearnerRateLimit {
   }
 
   isOver({ spent, spentAt }: LearnerProgress): boolean {
-    return this.#spent > unitsPerTurn && spentAt === this.#turn && spent > this.#allowance;
+    return this.#spent > this.#unitsPerTurn && spentAt === this.#turn && spent > this.#allowance;
   }
 
   /** Stops reading from a learner until the next event loop turn. */
@@ -60,7 +62,7 @@ export class LearnerRateLimit {
     const waiting = this.#waiting;
     this.#turn++;
     this.#spent = 0;
-    this.#allowance = Math.max(unitsMin, unitsPerTurn / (waiting.length + 1));
+    this.#allowance = this.#unitsPerTurn * Math.max(shareMin, 1 / (waiting.length + 1));
     if (waiting.length > 0) this.#waiting = [];
     return waiting;
   }

@@ -7,6 +7,7 @@ import type { JuteWriter, Zxid } from '@corral/protocol';
 import type { Entry } from '../../contract/effects.ts';
 import { isEpochStart } from '../history.ts';
 import type { History } from '../history.ts';
+import { defaultThresholds } from '../../base/thresholds.ts';
 
 export type SyncPlan =
   | { readonly kind: 'DIFF'; readonly after: Zxid }
@@ -35,20 +36,18 @@ export function planSync(history: History, last: number, committed: Zxid, isCorr
   return isCorral && epochOf(to) > 0 && epochOf(to) === epochOf(zxid) ? { kind: 'TRUNC', to } : { kind: 'SNAP' };
 }
 
-/** An Apache learner takes a DIFF of this many transactions whatever the size of the tree. */
-const shortDiffEntries = 20_000;
 /** The default of Apache's setting: its leaders send a DIFF from the log up to this share of a snapshot. */
 const snapshotSizeFactor = 0.33;
 
 /** An Apache learner holds a whole DIFF in memory, as objects, so a long one costs it more than a small snapshot. */
-export const isDiffTooLongForApache = (history: History, after: Zxid, treeBytes: number): boolean =>
+export const isDiffTooLongForApache = (
+  history: History,
+  after: Zxid,
+  treeBytes: number,
+  shortDiffEntries: number = defaultThresholds.shortDiffEntries,
+): boolean =>
   history.length - history.indexAfter(after) > shortDiffEntries &&
   history.bytesAfter(after) > snapshotSizeFactor * treeBytes;
-
-/** Send backlog, in bytes, at which a DIFF pauses. */
-export const syncBacklogMax = 1 << 20;
-/** Send backlog at which a SNAP pauses. Clients wait while this much is serialized. */
-export const snapshotBacklogMax = 1 << 16;
 
 /** Writes a committed transaction of a DIFF as PROPOSAL and COMMIT. */
 export function writeCommitted(out: JuteWriter, { zxid, payload }: Entry): void {

@@ -24,7 +24,7 @@ import { logLearner } from './learner-log.ts';
 import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import { isDiffTooLong } from './slow-learners.ts';
-import { isDiffTooLongForApache, planSync, snapshotBacklogMax, syncBacklogMax, writeCommitted } from './sync-plan.ts';
+import { isDiffTooLongForApache, planSync, writeCommitted } from './sync-plan.ts';
 import type { SyncPlan } from './sync-plan.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
@@ -132,12 +132,15 @@ export class Synchronizer {
   }
 
   #plan({ software, lastZxid }: LearnerProgress): SyncPlan {
-    const { history, options } = this.#local;
+    const { history, options, thresholds } = this.#local;
     const isCorral = software === 'corral';
     if (options.forceSnapshotSync) return { kind: 'SNAP' };
     const plan = planSync(history, lastZxid, this.#committed, isCorral);
     if (isCorral || plan.kind !== 'DIFF') return plan;
-    return isDiffTooLongForApache(history, plan.after, this.#parts.app.treeBytes) ? { kind: 'SNAP' } : plan;
+    const { treeBytes } = this.#parts.app;
+    return isDiffTooLongForApache(history, plan.after, treeBytes, thresholds.shortDiffEntries)
+      ? { kind: 'SNAP' }
+      : plan;
   }
 
   /** Drops a learner that would serve its clients without the access rules. */
@@ -182,7 +185,7 @@ export class Synchronizer {
 
   /** Sends history to a learner until its send backlog is full. Once all is sent, the learner joins the broadcast. */
   feed(learner: LearnerProgress): void {
-    const { history } = this.#local;
+    const { history, thresholds } = this.#local;
     const { durable } = this.#parts.disk;
     while (learner.state === 'sending') {
       learner.flush(durable);
@@ -199,7 +202,7 @@ export class Synchronizer {
       if (hasGap && !history.continues(learner.cursor))
         return this.#leading.drop(learner, 'the next transactions for the learner are no longer in memory');
       let index = history.indexAfter(learner.cursor);
-      for (; learner.out.length <= Math.min(backlogMax, syncBacklogMax); index++) {
+      for (; learner.out.length <= Math.min(backlogMax, thresholds.diffBacklogMax); index++) {
         const entry = history.at(index);
         if (entry === undefined || entry.zxid > this.#committed) return this.#complete(learner);
         writeCommitted(learner.out, entry);
@@ -211,11 +214,12 @@ export class Synchronizer {
 
   #backlogMax(learner: LearnerProgress): number {
     const { commitLogBytes } = this.#local.options;
+    const { snapshotBacklogMax, diffBacklogMax } = this.#local.thresholds;
     if (isDiffTooLong(learner, this.#parts)) return commitLogBytes;
     // A SNAP goes in short steps, unless the writes that the learner needs afterward pile up.
     const behindBytes = this.#local.history.bytesAfter(learner.cursor);
     const isPaced = learner.snapshot !== undefined && behindBytes < commitLogBytes / 8;
-    return Math.min(commitLogBytes, isPaced ? snapshotBacklogMax : syncBacklogMax);
+    return Math.min(commitLogBytes, isPaced ? snapshotBacklogMax : diffBacklogMax);
   }
 
   #complete(learner: LearnerProgress): void {
