@@ -8,6 +8,7 @@
 //   npm run sim -- --hours 8               all of these in turn, with seeds that no run had before
 //   npm run sim -- --seed 42 --shrink      shrinks one failing run
 //   npm run sim -- --marks                 prints how often each coverage point was reached
+//   npm run sim -- --uncalled              lists the functions of zab, log, engine and hosting that no run called
 //   npm run sim -- --seeds 20000 --corpus  keeps a few seeds that reach the most points in packages/sim/corpus.json
 
 import { writeFileSync } from 'node:fs';
@@ -16,10 +17,12 @@ import { join } from 'node:path';
 import { checkKnobs } from '@corral/sim';
 import type { SeedOptions } from '@corral/sim';
 import { readOptions } from '../../harness/options.ts';
-import { root } from '../../harness/places.ts';
+import { program, root } from '../../harness/places.ts';
+import type { Call } from './calls.ts';
 import { Coverage } from './coverage.ts';
 import { SeedWorker, nightly, ranges, share } from './pool.ts';
 import type { SeedTask, Violation } from './tasks.ts';
+import { listUncalled } from './uncalled.ts';
 
 const values = readOptions(
   import.meta.url,
@@ -34,6 +37,7 @@ const values = readOptions(
     long: { type: 'boolean', default: false },
     points: { type: 'boolean', default: false },
     marks: { type: 'boolean', default: false },
+    uncalled: { type: 'boolean', default: false },
     corpus: { type: 'boolean', default: false },
   },
   (given) => {
@@ -52,23 +56,27 @@ let nextLine = started + linePauseMs;
 let ran = 0;
 const violations: Violation[] = [];
 const coverage = new Coverage();
+const calls: Call[] = [];
 const options: SeedOptions = { knobs: values.knobs, ...(values.long && { tier: 'long' }) };
 
 if (values.shrink) await shrinkOne(Number(values.seed), options);
 else await campaign();
 
 async function campaign() {
-  const workers = Array.from({ length: Number(values.jobs) }, () => new SeedWorker());
+  const module = values.uncalled ? program('tests/simulation/campaign/recording-worker.ts') : undefined;
+  const workers = Array.from({ length: Number(values.jobs) }, () => new SeedWorker(module));
   await share(tasks(), workers.length, async (task, at) => {
     const result = await workers[at].run(task, report);
     ran += result.runs;
     coverage.add(result);
+    calls.push(...result.calls);
     progress();
   });
   await Promise.all(workers.map((worker) => worker.close()));
   clear();
   if (violations.length > 0) await shrinkOne(violations[0].seed, violations[0].options);
   if (values.marks) console.log(coverage.table());
+  if (values.uncalled) console.log(listUncalled(calls));
   if (values.corpus) keepCorpus();
   const isPlain = values.knobs === '' && !values.long && !values.points;
   const isIncomplete = isPlain && coverage.isIncomplete(ran);

@@ -1,6 +1,7 @@
 // Messages between a campaign and its workers: tasks one way, results the other.
 
 import type { Mark, SeedOptions } from '@corral/sim';
+import type { Call } from './calls.ts';
 
 /** Runs seeds from `from` to before `to`; `points` runs each again for each operation of a disk. */
 export interface SeedTask extends SeedOptions {
@@ -38,6 +39,7 @@ export interface Tally {
   /** Number of runs that reached each coverage point. */
   readonly marks: ReadonlyMap<Mark, number>;
   readonly firsts: readonly First[];
+  readonly calls: readonly Call[];
 }
 
 export interface ShrunkRun {

@@ -3,6 +3,7 @@
 import { crashPoints, reproduction, runScenario, runSeed, shrink, reportShrunk } from '@corral/sim';
 import type { Mark, SeedOptions } from '@corral/sim';
 import { parentPort } from 'node:worker_threads';
+import { takeCalls } from './calls.ts';
 import type { First, Message, SeedTask, ShrunkRun, Tally, Task, Violation } from './tasks.ts';
 
 const send = (message: Message) => parentPort!.postMessage(message);
@@ -85,7 +86,7 @@ class Runs {
   }
 
   get result(): Tally {
-    return { runs: this.#runs, found: this.found, marks: this.#marks, firsts: this.#firsts };
+    return { runs: this.#runs, found: this.found, marks: this.#marks, firsts: this.#firsts, calls: takeCalls() };
   }
 }
 
