@@ -37,7 +37,8 @@ import type { DiskOp, Machine } from '../machine/machine.ts';
 import type { Connection, End, NetPort } from '../network/pipe.ts';
 import { dataDir, historyDirs, hostOf, initializeFile, sidOfHost } from '../base/addresses.ts';
 import { labelProbe } from '../checkers/labels.ts';
-import { SimStorage, budgetOf } from './storage.ts';
+import { SimBudget } from './budget.ts';
+import { PiecemealFiles, SimStorage } from './storage.ts';
 import { SimThreads } from './threads.ts';
 import type { World } from './world.ts';
 
@@ -90,7 +91,7 @@ export class SimProcess implements EndOwner, Time {
     if (knobs.threads > 0)
       this.#threads = new SimThreads(world, this, world.random.stream(`threads ${owner.sid} ${world.queue.now}`));
     this.#storage = new SimStorage(
-      new PlainFiles(owner.disk),
+      knobs.scanBytes > 0 ? new PiecemealFiles(owner.disk, knobs.scanBytes) : new PlainFiles(owner.disk),
       (change) => this.#schedule(change),
       world.queue,
       owner.diskDelays,
@@ -98,14 +99,12 @@ export class SimProcess implements EndOwner, Time {
     this.#configs = new ConfigFiles(this.#storage.files, dataDir);
     const disk = new Disk(this.#storage, historyDirs);
     if (knobs.diskBudgetBytes > 0)
-      this.#budget = budgetOf(
+      this.#budget = new SimBudget(world, this, owner.disk, {
         disk,
-        owner.disk,
-        this,
-        knobs,
-        () => this.input({ kind: 'snapshotDue' }),
-        () => this.machine?.snapshotBytes ?? 0,
-      );
+        time: this,
+        requestSnapshot: () => this.input({ kind: 'snapshotDue' }),
+        treeBytes: () => this.machine?.snapshotBytes ?? 0,
+      });
     this.#shell = new Shell({
       disk,
       time: this,

@@ -1,12 +1,30 @@
-// A process's storage on the simulated disk, and its disk budget.
+// A process's storage on the simulated disk.
 
-import { DiskBudget, PlainStorage, logFilesIn, snapshotsIn } from '@corral/core';
-import type { Disk, DiskUsage, NamedFile, NewFile, PlainFiles, Schedule, Task, Time } from '@corral/core';
+import { PlainFiles, PlainStorage, logFilesIn, snapshotsIn } from '@corral/core';
+import type { DiskUsage, NamedFile, NewFile, Schedule, Task } from '@corral/core';
 import { dataDir, keptDir } from '../base/addresses.ts';
 import type { SimDisk } from '../disk/disk.ts';
 import type { EventQueue } from '../events.ts';
-import type { Knobs } from '../knobs/knobs.ts';
 import type { DiskDelays } from './disk-delays.ts';
+
+/** Files that recovery reads in pieces of `scanBytes`. */
+export class PiecemealFiles extends PlainFiles {
+  readonly scanBytes: number;
+
+  constructor(disk: SimDisk, scanBytes: number) {
+    super(disk);
+    this.scanBytes = scanBytes;
+  }
+
+  override *readSnapshot(path: string): Iterable<Uint8Array> {
+    for (let at = 0; at < this.size(path); at += this.scanBytes) {
+      const piece = this.read(path, at, this.scanBytes);
+      yield piece;
+      // A server reuses its buffer.
+      piece.fill(0xdb);
+    }
+  }
+}
 
 export class SimStorage extends PlainStorage {
   /** Extra time for the fsync of the next snapshot. Other operations overtake it, as with a separate `dataLogDir`. */
@@ -66,27 +84,4 @@ export function usageOf(disk: SimDisk): DiskUsage {
     snapVolume: { bytes: disk.volumeBytes, freeBytes: disk.freeBytes },
     logVolume: undefined,
   };
-}
-
-/** The production budget, with the limit `diskBudgetBytes`. */
-export function budgetOf(
-  disk: Disk,
-  files: SimDisk,
-  time: Time,
-  knobs: Knobs,
-  requestSnapshot: () => void,
-  treeBytes: () => number,
-): DiskBudget {
-  const [keep, bytesMax] = [Math.max(1, knobs.keepSnapshots), knobs.diskBudgetBytes];
-  return new DiskBudget({
-    disk,
-    time,
-    requestSnapshot,
-    jitter: 0,
-    syncLimitMs: knobs.syncLimitMs,
-    policy: () => ({ keep, keepMin: 1, retainMs: Infinity, bytesMax, paceBytes: bytesMax, logBytesMin: 256 }),
-    survey: (done) => disk.storage.pause(() => done(undefined, usageOf(files))),
-    treeBytes,
-    report: () => undefined,
-  });
 }

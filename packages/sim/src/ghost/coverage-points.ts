@@ -126,6 +126,7 @@ export const marks = [
   'a disk hangs while standalone',
   ...['procedure growOneVoter', 'procedure loseEpochs', 'procedure shareVolumes', 'procedure leakNodes'],
   'procedure failLeaders',
+  ...['procedure reuseEpoch', 'a member returns with a reused epoch'],
   'a slow leader hands over',
   'a learner serves more than syncLimit behind',
   'an isolated leader gets a sync after a follower has lagged',
@@ -134,6 +135,7 @@ export const marks = [
   ...['fault neighbor', 'a server purges for its own writes', 'a member restarts after a full volume'],
   ...['a cut transaction is set aside', 'a SNAP sets only a tail aside', 'a volume with set-aside data is full'],
   ...['the compactor moves values', 'a full tree refuses a create'],
+  'an append waits until it fits',
   // Coverage points for the types and outcomes of transactions.
   ...['txn create', 'txn delete', 'txn setData', 'txn multi', 'txn error', 'txn createSession', 'txn closeSession'],
   'a multi fails at its first part',

@@ -2,8 +2,10 @@
 
 import { noFeatures } from './features.ts';
 import type { Features } from './features.ts';
+import { usualSizes } from './sizes.ts';
+import type { Sizes } from './sizes.ts';
 
-export interface Knobs extends Features {
+export interface Knobs extends Features, Sizes {
   readonly voters: number;
   readonly observers: number;
   readonly tickMs: number;
@@ -54,6 +56,7 @@ export type Perturbation = 'splitDelivery' | 'lateTurn' | 'lateTimer' | 'newLogF
 
 export const plainKnobs: Knobs = {
   ...noFeatures,
+  ...usualSizes,
   voters: 3,
   observers: 0,
   tickMs: 200,
@@ -96,7 +99,7 @@ const most = new Map([
   ['keeper', 2],
   ['threads', 8],
   ['drill', 4],
-  ['procedure', 13],
+  ['procedure', 14],
   ['compactions', 100],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
 ]);

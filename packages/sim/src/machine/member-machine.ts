@@ -8,6 +8,7 @@ import { dialectOf, hasKeeperExtensions } from '../apache/dialects.ts';
 import { apacheRoles } from '../apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
+import { thresholdsFor } from '../knobs/sizes.ts';
 import { EngineMachine, StandaloneMachine } from './engine-machine.ts';
 import type { Machine, MachineKind, MachineSetup, Role } from './machine.ts';
 import { digestOf, superUserId } from './credentials.ts';
@@ -136,6 +137,7 @@ function ensembleOptions(
     readOnlyEnabled: knobs.readOnly > 0,
     reconfigEnabled: false,
     standaloneEnabled: true,
+    thresholds: thresholdsFor(knobs),
   };
 }
 
@@ -167,10 +169,11 @@ function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Kno
     superDigest: digestOf(`visitor${superUserId}`),
     passwords: dialectOf(knobs, sid) === undefined ? passwordsOf(seed) : undefined,
     requiredSchemes: [],
-    outstandingMax: 1000,
+    outstandingMax: knobs.outstandingMax || 1000,
     ...(knobs.queueBytes > 0 && { inFlightBytesMax: knobs.queueBytes }),
     syncLimitMs: knobs.syncLimitMs,
-    outputBytesMax: 1 << 20,
+    outputBytesMax: knobs.outputBytesMax || 1 << 20,
+    thresholds: thresholdsFor(knobs),
     sessionlessTimeoutMs: 10_000,
     containerCheckMs: 2 * knobs.tickMs,
     containersPerMinuteMax: 10_000,

@@ -10,6 +10,7 @@ import type { Ghost } from '../ghost/ghost.ts';
 import { hex } from '../ghost/ghost.ts';
 import { hasSmallLimits, sequenceMax, upgradesSessions } from '../knobs/features.ts';
 import type { Features } from '../knobs/features.ts';
+import type { Knobs } from '../knobs/knobs.ts';
 import { nameOfError } from '../ghost/coverage-points.ts';
 import { closeBytes, frameBytes, home, txnBytes, usagePath } from './limits.ts';
 import { describeRequest } from './requests.ts';
@@ -30,27 +31,22 @@ interface Requested {
 const leastLifeFactor = 0.85;
 
 /** Checks all replies and watch events against the tree model. Returns the model's final state. */
-export function audit(
-  ghost: Ghost,
-  visitors: readonly ModelClient[],
-  sessionMs: number,
-  features: Features,
-): TreeModel {
-  const model = replay(ghost, visitors, features);
+export function audit(ghost: Ghost, visitors: readonly ModelClient[], sessionMs: number, knobs: Knobs): TreeModel {
+  const model = replay(ghost, visitors, knobs);
   if (ghost.violation !== undefined) return model;
   checkSyncs(ghost, visitors);
   for (const client of visitors) {
     checkSessions(ghost, model, client, sessionMs);
-    if (hasSmallLimits(features))
+    if (hasSmallLimits(knobs))
       ghost.mark(
         'a request is too long',
-        client.asked.some(({ question }) => frameBytes(question) > features.frameBytesMax),
+        client.asked.some(({ question }) => frameBytes(question) > knobs.frameBytesMax),
       );
     for (const received of client.connections) {
       for (const item of received) {
         if (item.kind !== 'answer') continue;
         ghost.markIfKnown(`visitor ${item.asked.question.kind} ${nameOfError(item.error)}`);
-        if (item.error === errorCodes.EphemeralOnLocalSession && upgradesSessions(features))
+        if (item.error === errorCodes.EphemeralOnLocalSession && upgradesSessions(knobs))
           ghost.fail(
             48,
             'local sessions',
@@ -66,18 +62,18 @@ export function audit(
 }
 
 /** Replays all committed transactions on a new model. */
-function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Features): TreeModel {
+function replay(ghost: Ghost, visitors: readonly ModelClient[], knobs: Knobs): TreeModel {
   const requests = new Map<string, Requested>();
   for (const client of visitors)
     for (const asked of client.asked)
       if (isWrite(asked.question)) requests.set(`${asked.session}:${asked.xid}`, { client, asked });
-  const model = new TreeModel(features);
+  const model = new TreeModel(knobs);
   const lastXid = new Map<bigint, number>();
   for (const { zxid } of ghost.committed) {
     const { payload, leader } = ghost.proposals.get(zxid)!;
     const { header, txn } = readTxnPayload(payload, 0, payload.length);
     model.begin(zxid, header.time);
-    if (txn.kind === 'createSession') opened(ghost, model, header, features);
+    if (txn.kind === 'createSession') opened(ghost, model, header, knobs);
     const request = header.cxid > 0 ? requests.get(`${header.clientId}:${header.cxid}`) : undefined;
     if (request === undefined) {
       follow(ghost, model, header, txn);
@@ -94,10 +90,10 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Featur
       );
     lastXid.set(clientId, cxid);
     markWrite(ghost, model, request.asked, txn);
-    if (hasSmallLimits(features)) checkSize(ghost, request.asked, payload.length, features);
+    if (hasSmallLimits(knobs)) checkSize(ghost, request.asked, payload.length, knobs);
     const describeLogged = request.asked.question.kind === 'keeper' ? describeParts : describeTxn;
     const found = describeLogged(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
-    const expected = performed(model, request, txn, features);
+    const expected = performed(model, request, txn, knobs);
     if (expected === found) continue;
     const facts = `transaction ${hex(zxid)} is "${found}"; ${request.client.user} requested ${describeRequest(request.asked.question)}`;
     ghost.fail(
@@ -141,14 +137,17 @@ function checkSize(ghost: Ghost, { question }: Asked, logged: number, { frameByt
 }
 
 /** Runs a request on the model, and describes the expected transaction. */
-function performed(model: TreeModel, { client, asked }: Requested, txn: Txn, { txnBytesMax }: Features): string {
+function performed(model: TreeModel, { client, asked }: Requested, txn: Txn, knobs: Knobs): string {
   const { question, session, leaderAt } = asked;
   const asker = { session, user: client.user, leaderAt };
   if (question.kind === 'close') {
     const paths = model.ephemeralsOf(session);
-    const text = `close ${closeBytes(paths) > txnBytesMax ? '' : [...paths].sort().join(' ')}`;
-    model.endSession(session, txn.kind === 'closeSession' ? txn.paths : null);
-    return text;
+    const listed = txn.kind === 'closeSession' ? txn.paths : null;
+    // Above `listedBytesMax` the list is optional, because a leader does not count the creates in flight.
+    const isLong = paths.join('').length > (knobs.listedBytesMax || Infinity);
+    const isUnlisted = closeBytes(paths) > knobs.txnBytesMax || (isLong && listed === null);
+    model.endSession(session, listed);
+    return `close ${isUnlisted ? '' : [...paths].sort().join(' ')}`;
   }
   const found = (txn.kind === 'multi' ? txn.parts : [txn]).map(outcomeOf);
   if (question.kind === 'keeper') return performKeeper(model, question, asker, found);
@@ -157,7 +156,7 @@ function performed(model: TreeModel, { client, asked }: Requested, txn: Txn, { t
   else if (question.kind === 'create' || 'version' in question) outcomes = [model.write(question, asker, found[0])];
   else throw new Error(`a transaction was committed for a ${question.kind} request, which is not a write`);
   if (outcomes.some(({ error }) => error !== 0)) return outcomes.map(({ error }) => `error ${error}`).join(', ');
-  if (txnBytes(question) <= txnBytesMax) return outcomes.map(({ path }) => path).join(', ');
+  if (txnBytes(question) <= knobs.txnBytesMax) return outcomes.map(({ path }) => path).join(', ');
   model.undo();
   return `error ${errorCodes.BadArguments}`;
 }

@@ -7,6 +7,8 @@ import { drawFeatures } from '../knobs/features.ts';
 import type { Features } from '../knobs/features.ts';
 import { plainKnobs } from '../knobs/knobs.ts';
 import type { Knobs, Perturbation } from '../knobs/knobs.ts';
+import { drawSizes } from '../knobs/sizes.ts';
+import type { Sizes } from '../knobs/sizes.ts';
 import type { Random } from '../base/random.ts';
 import { drawProcedure, needsOf } from './procedure-knobs.ts';
 
@@ -76,6 +78,7 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
   const knobs: RunKnobs = {
     ...drawLimits(random),
     ...drawFeatures(random.stream('features')),
+    ...drawSizes(random.stream('sizes')),
     voters,
     observers: Math.min(spare, random.chance(15) ? random.between(1, 2) : 0),
     reconfigs,
@@ -126,7 +129,15 @@ function drawLimits(
   random: Random,
 ): Omit<
   Knobs,
-  'voters' | 'threads' | 'observers' | 'joiners' | 'reconfigs' | `apache${string}` | Perturbation | keyof Features
+  | 'voters'
+  | 'threads'
+  | 'observers'
+  | 'joiners'
+  | 'reconfigs'
+  | `apache${string}`
+  | Perturbation
+  | keyof Features
+  | keyof Sizes
 > {
   const tickMs = random.pick([100, 200, 500]);
   const delayMaxMs = random.pick([2, 5, 10, 30]);

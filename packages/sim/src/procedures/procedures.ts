@@ -8,6 +8,7 @@ import { leakNodes } from './leak.ts';
 import { editMembers, growOneVoter, reconfigure, replaceDisks } from './membership.ts';
 import { Operator } from './operator.ts';
 import { loseEpochs, restoreBackup, restoreFiles } from './restore.ts';
+import { reuseEpoch } from './reused-epoch.ts';
 import { growStandalone } from './standalone.ts';
 import { leaveBehind, leaveUnattended } from './unattended.ts';
 import { shareVolumes } from './volumes.ts';
@@ -26,6 +27,7 @@ const procedures: Readonly<Record<ProcedureName, (operator: Operator) => void>> 
   shareVolumes,
   leakNodes,
   failLeaders,
+  reuseEpoch,
 };
 
 export function runProcedure(name: ProcedureName, cluster: Cluster, random: Random): void {

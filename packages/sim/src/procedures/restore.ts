@@ -129,7 +129,7 @@ function loseAllLogs(operator: Operator): void {
   for (const node of servers) node.hasInjectedDamage = false;
 }
 
-function install(disk: SimDisk, backup: Backup): void {
+export function install(disk: SimDisk, backup: Backup): void {
   for (const [path, bytes] of backup) {
     disk.create(path);
     disk.write(path, 0, bytes);

@@ -56,11 +56,17 @@ function joinLate(operator: Operator, old: SimNode, added: SimNode[]): void {
   old.start();
   operator.disturb();
   operator.heal();
-  const discarded = [...old.disk.durableNames.keys()].flatMap((path) => /^.*\/discarded-[^/]*/.exec(path) ?? []);
-  if (![...new Set(discarded), dataDir].some((dir) => recoversTo(cluster, old, dir) === last))
-    auditor.ghost.fail(64, 'nothing is deleted', `no directory of server ${old.sid} has its data up to ${hex(last)}`);
+  expectRecoverable(cluster, old, last);
   if (operator.leader === undefined) old.wipe();
   operator.write(1);
+}
+
+/** Invariant 64. */
+export function expectRecoverable(cluster: Cluster, node: SimNode, last: number): void {
+  const discarded = [...node.disk.durableNames.keys()].flatMap((path) => /^.*\/discarded-[^/]*/.exec(path) ?? []);
+  if ([...new Set(discarded), dataDir].some((dir) => recoversTo(cluster, node, dir) === last)) return;
+  const facts = `no directory of server ${node.sid} has its data up to ${hex(last)}`;
+  cluster.auditor.ghost.fail(64, 'nothing is deleted', facts);
 }
 
 function recoversTo({ kind, knobs }: Cluster, { sid, disk }: SimNode, dir: string): number | undefined {

@@ -1,6 +1,7 @@
 // Invariants 65 to 67: a server that accepts clients makes progress and has a working disk, and no queue outgrows its
 // limit. Checked after each input of a Corral server.
 
+import { budgetDelayMs, roomWaitMs } from '../checkers/append-room.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimProcess } from '../cluster/process.ts';
 import { epochOfZxid, hex } from '../ghost/ghost.ts';
@@ -22,10 +23,6 @@ interface Watch {
 
 /** A server notices a delay at a tick, and timers may be late. */
 const slackTicks = 5;
-/** The longest time for which the disk budget holds an append back. */
-const budgetDelayMs = 500;
-/** The same for an append that does not fit. */
-const roomWaitMs = 30_000;
 /** Largest size of the requests that back pressure lets through, one per connection. */
 const smallRequestBytes = 4096;
 
