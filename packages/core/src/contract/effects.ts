@@ -132,8 +132,11 @@ export interface EnsembleHost extends Host {
    * (Infinity for all of it), which stays readable (`keepHistory`).
    */
   installSnapshot(op: DiskOp, source: SnapshotSource, aside: Aside | undefined, shared?: number): void;
-  /** Recovers the state from disk. The result is in the last target that `makeTarget` returned. */
-  reload(op: DiskOp, makeTarget: () => RecoveryTarget): void;
+  /**
+   * Recovers the state from disk. The result is in the last target that `makeTarget` returned. With `needsAllFiles`, it
+   * fails if a file inside the history is missing.
+   */
+  reload(op: DiskOp, makeTarget: () => RecoveryTarget, needsAllFiles: boolean): void;
   /** Stores the proposed (`next`) or the `active` configuration. */
   writeConfig(op: DiskOp, which: 'next' | 'active', config: EnsembleConfig): void;
 }

@@ -4,6 +4,7 @@ import type { SaslAcceptor } from '@corral/protocol';
 import type { Digester } from '../acl/schemes.ts';
 import type { ThrottleOptions } from '../limits/throttle.ts';
 import type { PasswordOptions } from '../sessions/passwords.ts';
+import type { FreeMemory } from '../tree/slab.ts';
 import type { NativeCrc32 } from '../tree/tree-digest.ts';
 import type { ThresholdOptions } from '../base/thresholds.ts';
 
@@ -32,6 +33,8 @@ export interface ReplicaOptions extends ThresholdOptions {
   readonly enforceQuota: boolean;
   /** Size of the tree above which a leader refuses growth (pipeline/writes/tree-limit.ts); 0 or absent means no limit. */
   readonly treeBytesMax?: number;
+  /** Memory for the old and the new tree of a SNAP or a reload together (engine/second-tree.ts); no limit if absent. */
+  readonly twoTrees?: { readonly bytesMax: number; readonly freeMemory: FreeMemory } | undefined;
   /** Enables ClickHouse Keeper's extensions of the client protocol. */
   readonly keeperExtensions?: boolean;
   readonly skipAcl: boolean;

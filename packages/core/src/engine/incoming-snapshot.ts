@@ -2,7 +2,7 @@
 
 import type { ReplicaOptions } from '../contract/options.ts';
 import { SnapshotReader } from '../log/snapshot-reader.ts';
-import { RestoredState } from '../state/restored-state.ts';
+import type { RestoredState } from '../state/restored-state.ts';
 import { snapshotOf } from '../state/snapshots.ts';
 import type { State } from '../state/state.ts';
 import { lastChange, lastShared, supersedes } from '../state/supersedes.ts';
@@ -11,9 +11,9 @@ import type { IncomingSnapshot } from '../zab/zab.ts';
 export function incomingSnapshot(
   options: ReplicaOptions,
   local: State,
-  adopt: (state: RestoredState) => void,
+  state: RestoredState,
+  adopt: () => void,
 ): IncomingSnapshot {
-  const state = new RestoredState(options);
   const reader = new SnapshotReader(state, 'stream');
   return {
     push: (bytes, start, end) => {
@@ -32,6 +32,8 @@ export function incomingSnapshot(
     },
     supersedesLocal: (shared) => supersedes(state.tree, local.tree, shared),
     lastShared: (isSuperseded) => (isSuperseded ? lastChange(local.tree) : lastShared(state.tree, local.tree)),
-    adopt: () => adopt(state),
+    adopt,
+    // A reload may follow at once, and need this memory.
+    abandon: () => options.twoTrees && state.tree.discard(options.twoTrees.freeMemory),
   };
 }

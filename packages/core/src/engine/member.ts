@@ -25,7 +25,7 @@ import { StepDown } from './step-down.ts';
 import { checkTxn, configOf } from './received-txn.ts';
 import { Reaper } from '../state/reaper.ts';
 import { RecordedDigests } from '../state/recorded-digests.ts';
-import { RestoredState } from '../state/restored-state.ts';
+import type { RestoredState } from '../state/restored-state.ts';
 import { PendingHandover } from './pending-handover.ts';
 import { snapshotBytesOf, snapshotOf } from '../state/snapshots.ts';
 import { ZabNode, ownRoles } from '../zab/zab-node.ts';
@@ -42,6 +42,7 @@ import type {
 import type { NoVoteReason } from '../zab/vote-right.ts';
 import { incomingSnapshot } from './incoming-snapshot.ts';
 import { warnOfLag } from './lag-warning.ts';
+import { stateBeside } from './second-tree.ts';
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {
@@ -202,6 +203,10 @@ export class Member extends Engine implements Application {
     return this.state.tree.lastZxid;
   }
 
+  get hasWholeTree(): boolean {
+    return this.state.tree.isWhole;
+  }
+
   get digest(): number {
     return Number(BigInt.asIntN(32, this.state.tree.digest.value));
   }
@@ -331,7 +336,8 @@ export class Member extends Engine implements Application {
   }
 
   receiveSnapshot(): IncomingSnapshot {
-    return incomingSnapshot(this.options, this.state, (state) => {
+    const state = stateBeside(this.state, this.options, this.#host);
+    return incomingSnapshot(this.options, this.state, state, () => {
       this.#adopt(state);
       this.#digests.comparableFrom = Infinity;
     });
@@ -340,7 +346,7 @@ export class Member extends Engine implements Application {
   reload(): { makeTarget(): RecoveryTarget; adopt(): RestoredHistory } {
     let target: RestoredState | undefined;
     return {
-      makeTarget: () => (target = new RestoredState(this.options, this.#ensemble.commitLogCount)),
+      makeTarget: () => (target = stateBeside(this.state, this.options, this.#host, this.#ensemble.commitLogCount)),
       adopt: () => {
         if (target === undefined) throw new Error('reloading the snapshot and log returned no data tree');
         this.#adopt(target);

@@ -17,13 +17,14 @@ import { retireHistory } from '../log/retire-history.ts';
 import { keepBeforeSnap } from '../log/keep-aside.ts';
 import type { Aside } from '../log/keep-aside.ts';
 import { truncateHistory } from '../log/truncate.ts';
+import { SnapshotCancelled } from '../state/snapshots.ts';
 import { Lane } from './lane.ts';
 import type { Done } from './lane.ts';
 import { LogWriter } from './log-writer.ts';
 import { MetadataFiles } from './metadata-files.ts';
 import { NewestLogWriter } from './newest-log-writer.ts';
 import { purge } from './purge.ts';
-import { SnapshotCancelled, SnapshotFence } from './snapshot-fence.ts';
+import { SnapshotFence } from './snapshot-fence.ts';
 import type { PendingSnapshot } from './snapshot-fence.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
@@ -163,13 +164,16 @@ export class Disk {
   }
 
   /** Recovers the state from the files again. */
-  reload(op: DiskOp, makeTarget: () => RecoveryTarget, done: Done): void {
-    this.#rewrite(
-      op,
-      Infinity,
-      this.#withLogClosed(() => void recover(this.storage.files, this.dirs, makeTarget)),
-      done,
-    );
+  reload(op: DiskOp, makeTarget: () => RecoveryTarget, done: Done, needsAllFiles = true): void {
+    this.#rewrite(op, Infinity, this.#reload(makeTarget, needsAllFiles), done);
+  }
+
+  *#reload(makeTarget: () => RecoveryTarget, needsAllFiles: boolean): Steps {
+    yield* this.#log.close();
+    yield this.storage.pause;
+    const { missingFile } = recover(this.storage.files, { ...this.dirs, needsAllFiles }, makeTarget);
+    // The old list is the only sign of a missing file, and the next start must find it too.
+    if (missingFile === undefined) this.#recordFiles();
   }
 
   /** Runs an operation that rewrites the history, after canceling pending snapshots newer than `lastKept`. */
@@ -191,6 +195,10 @@ export class Disk {
   *#withLogClosed(work: () => void): Steps {
     yield* this.#log.close();
     yield* this.#blocking(work);
+    this.#recordFiles();
+  }
+
+  #recordFiles(): void {
     // A background snapshot may have been renamed without a directory sync yet.
     this.storage.files.syncDir(this.dirs.snapDir);
     recordHistory(this.storage.files, this.dirs);

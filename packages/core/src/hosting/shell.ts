@@ -148,8 +148,8 @@ export class Shell implements EnsembleHost {
     this.disk.install(op, source, aside, this.#answer(op, this.#storing('installed')), shared);
   }
 
-  reload(op: DiskOp, makeTarget: () => RecoveryTarget): void {
-    this.disk.reload(op, makeTarget, this.#answer(op));
+  reload(op: DiskOp, makeTarget: () => RecoveryTarget, needsAllFiles: boolean): void {
+    this.disk.reload(op, makeTarget, this.#answer(op), needsAllFiles);
   }
 
   writeConfig(op: DiskOp, which: 'next' | 'active', config: EnsembleConfig): void {

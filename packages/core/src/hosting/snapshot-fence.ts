@@ -5,13 +5,7 @@ import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
 import type { SnapshotSource } from '../contract/effects.ts';
-
-/** The history was truncated or replaced while a snapshot was pending. A new attempt can succeed. */
-export class SnapshotCancelled extends Error {
-  constructor(zxid: Zxid) {
-    super(`snapshot ${formatZxid(zxid)} cancelled: the server is synchronizing with a leader`);
-  }
-}
+import { SnapshotCancelled } from '../state/snapshots.ts';
 
 /** A snapshot from its request until its file is complete or discarded. */
 export class PendingSnapshot implements SnapshotSource {

@@ -37,3 +37,17 @@ test.each([
   }
   expect([state.entries.length, state.base, state.entries[0].zxid]).toEqual([kept, 200 - kept, 201 - kept]);
 });
+
+test('a replay leaves no more unused memory than a running server tolerates', () => {
+  const state = RestoredState.fresh(plainOptions);
+  const data = new Uint8Array(1 << 16);
+  const replay = (txn) => {
+    const header = { clientId: 1n as SessionId, cxid: 0, zxid: (state.tree.lastZxid + 1) as Zxid, time: 0 };
+    state.txn(header, txn, undefined, txn.data);
+  };
+  const node = { kind: 'create', code: 1, acl: openAcl, ephemeral: false, parentCversion: -1, ttlMs: 0 };
+  for (let n = 0; n < 2000; n++) replay({ ...node, path: `/n${n}`, data: data.subarray(1 << 15) });
+  for (let n = 0; n < 2000; n += 2) replay({ kind: 'delete', code: 2, path: `/n${n}` });
+  for (let n = 0; n < 700; n++) replay({ ...node, path: `/m${n}`, data });
+  expect(state.tree.memory.heldBytes).toBeLessThan(1.25 * state.tree.sizeBytes);
+});

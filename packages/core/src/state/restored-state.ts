@@ -21,6 +21,7 @@ function looksLikeTtl(owner: bigint): boolean {
 
 /** Each replayed entry has a buffer of its own, which takes more memory than a small transaction. */
 const replayedEntriesMax = 50_000;
+const replayedBytesPerTick = 16 << 20;
 
 export class RestoredState extends State implements RecoveryTarget {
   /** Logged digests that did not match the replayed tree. Each means a bug in this server or the leader. */
@@ -38,6 +39,7 @@ export class RestoredState extends State implements RecoveryTarget {
   readonly #bytesKept: number;
   #entryBytes = 0;
   #hasReplayedElection = false;
+  #bytesSinceTick = 0;
   readonly #loading: StateOptions['loading'];
   /** First zxid whose digest is comparable. Before it, a fuzzy snapshot may be ahead of the replay. */
   comparableFrom = 0;
@@ -87,7 +89,7 @@ export class RestoredState extends State implements RecoveryTarget {
     if (header.zxid > nextTxnZxid(this.tree.lastZxid)) this.#hasReplayedElection = true;
     this.apply(header, txn);
     this.#loading?.(this.tree.sizeBytes);
-    this.tree.memory.slice(); // or a replay could need far more memory than the writes did
+    this.#compact(payload?.length ?? 0);
     // Zab cannot send a standalone server's transaction with counter 0, so a learner that lacks it needs a SNAP.
     if (this.#entriesKept === 0 || payload === undefined || isEpochStart(header.zxid)) this.#forgetUpTo(header.zxid);
     else this.#remember({ zxid: header.zxid, payload: payload.slice() });
@@ -105,6 +107,16 @@ export class RestoredState extends State implements RecoveryTarget {
   #forgetUpTo(zxid: Zxid): void {
     this.base = zxid;
     if (this.entries.length > 0) this.entries.length = this.#entryBytes = 0;
+  }
+
+  /** Otherwise a replay could need far more memory than the writes did. It has no ticks, so its bytes count instead. */
+  #compact(replayedBytes: number): void {
+    this.#bytesSinceTick += replayedBytes;
+    if (this.#bytesSinceTick >= replayedBytesPerTick) {
+      this.#bytesSinceTick = 0;
+      this.tree.memory.tick();
+    }
+    this.tree.memory.slice();
   }
 
   /** Exceeds the limits for a while, so that the cost of trimming is amortized. The newest entry always stays. */

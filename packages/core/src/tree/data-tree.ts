@@ -3,7 +3,7 @@
 //
 // Applying is idempotent, so a log can be replayed over a fuzzy snapshot.
 
-import { openAcl, perms, systemPaths } from '@corral/protocol';
+import { encodeText, openAcl, perms, systemPaths } from '@corral/protocol';
 import type { Acl, Zxid } from '@corral/protocol';
 import type { CreateTxn, SetAclTxn, SetDataTxn, SingleTxn, TxnHeader } from '../log/txn.ts';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
@@ -11,6 +11,7 @@ import { NodeLoader } from './node-loader.ts';
 import { int, long } from './row-table.ts';
 import { storedOwner } from './owner.ts';
 import { ReadView } from './read-view.ts';
+import type { FreeMemory } from './slab.ts';
 
 /** Notified of each change in order, with the header of its transaction. */
 export interface TreeObserver {
@@ -30,6 +31,7 @@ export interface ChangeGuard {
 }
 
 const emptyBytes = new Uint8Array(0);
+const systemPrefix = encodeText(`${systemPaths.zookeeper}/`);
 const warmedTogether = 64;
 const readOnlyAcl: readonly Acl[] = [{ perms: perms.read, id: { scheme: 'world', id: 'anyone' } }];
 
@@ -292,6 +294,18 @@ export class DataTree extends ReadView {
     this.guard?.beforeChange(node);
     this.dataBytes += data.length - Math.max(0, this.nodes.get(node, int.dataLength));
     this.nodes.setData(node, data, 0, data.length);
+  }
+
+  /** Makes room for the tree that will replace this one. The configuration, quotas and access rules stay readable. */
+  dropValues(freeMemory: FreeMemory): void {
+    this.isWhole = false;
+    this.nodes.slab.dropValues((node) => this.pathStartsWith(node, systemPrefix), freeMemory);
+  }
+
+  /** Frees a tree that nothing will read again. */
+  discard(freeMemory: FreeMemory): void {
+    this.nodes.slab.discard(freeMemory);
+    this.nodes.discard(freeMemory);
   }
 
   // Loading a snapshot: nodes come parents first.

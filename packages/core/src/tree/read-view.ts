@@ -23,6 +23,13 @@ export interface TreeOptions extends OwnerOptions, ThresholdOptions {
 const emptyBytes = new Uint8Array(0);
 const noNodes: ReadonlySet<number> = new Set();
 
+/** A scan has outlasted the values of its tree. */
+export class ValuesDropped extends Error {
+  constructor() {
+    super('the tree has no values while the server synchronizes with a leader');
+  }
+}
+
 export abstract class ReadView {
   protected readonly nodes: NodeStore;
   /** Nodes by the session that owns them. */
@@ -41,6 +48,8 @@ export abstract class ReadView {
   /** Bytes of all paths and data, for `approximate_data_size`. */
   dataBytes = 0;
   ephemeralCount = 0;
+  /** False after `dropValues`: paths, Stats and ACLs remain, but reading a node's data throws. */
+  isWhole = true;
 
   constructor(options: TreeOptions) {
     this.#options = options;
@@ -156,7 +165,14 @@ export abstract class ReadView {
   data(node: number): Uint8Array | null {
     const length = this.dataLength(node);
     if (length <= 0) return length < 0 ? null : emptyBytes;
-    return this.nodes.slab.bytes(this.nodes.get(node, int.dataAddress), length).slice();
+    return this.nodes.slab.bytes(this.#dataAddress(node), length).slice();
+  }
+
+  /** For a node whose data is not empty. */
+  #dataAddress(node: number): number {
+    const address = this.nodes.get(node, int.dataAddress);
+    if (address === 0) throw new ValuesDropped();
+    return address;
   }
 
   /** Length of the node's data in bytes; -1 for null data. */
@@ -251,7 +267,7 @@ export abstract class ReadView {
   writeData(node: number, to: JuteWriter): void {
     const length = this.dataLength(node);
     to.int(length);
-    if (length > 0) this.nodes.slab.write(this.nodes.get(node, int.dataAddress), 0, length, to);
+    if (length > 0) this.nodes.slab.write(this.#dataAddress(node), 0, length, to);
   }
 
   /** The path as a text field, without its first `from` bytes. */

@@ -6,6 +6,7 @@
 import { isSparse } from './compactor.ts';
 import type { Compactable, Compaction } from './compactor.ts';
 import { Slab } from './slab.ts';
+import type { FreeMemory } from './slab.ts';
 
 /** Offsets of the 64-bit fields in a row, counted in doubles. */
 export const long = { czxid: 0, mzxid: 1, pzxid: 2, ctime: 3, mtime: 4 } as const;
@@ -175,6 +176,11 @@ export class RowTable implements Compactable {
     const from = this.#ints[number];
     fill(this.#allocate(number, rows), from);
     this.#slab.free(address, from.byteLength);
+  }
+
+  /** Frees all rows. The table is unusable afterward. */
+  discard(freeMemory: FreeMemory): void {
+    this.#slab.discard(freeMemory);
   }
 
   // Compaction.

@@ -53,6 +53,9 @@ class Chunk {
   }
 }
 
+/** Returns an array's memory to the system without waiting for the garbage collector. Nothing may read it afterward. */
+export type FreeMemory = (memory: Uint8Array) => void;
+
 /** Stands for address 0, and for released chunks. */
 const noChunk = new Chunk(0, 0);
 
@@ -73,6 +76,8 @@ export class Slab {
   unusedBytes = 0;
   /** Running total of `heldBytes` in released chunks. */
   releasedBytes = 0;
+  /** Gets the memory that is released. Set it only when nothing has borrowed from the slab. */
+  protected freeMemory: FreeMemory | undefined;
 
   constructor(chunksMax: number = addressableChunks) {
     this.#chunksLeft = chunksMax;
@@ -160,6 +165,7 @@ export class Slab {
     invariant(address !== 0, 'only allocated memory is freed');
     if (address < 0) {
       this.heldBytes -= size;
+      this.freeMemory?.(this.#large[~address]);
       this.#large[~address] = empty;
       this.#freeLarge.push(~address);
       return;
@@ -215,9 +221,9 @@ export class Slab {
    * Retires the sparsest chunks; false if there are none. The owner must then move each block for which `isRetired` holds.
    * Blocks exist twice until their chunk is released, so one round takes a chunk's worth, or an eighth of a large slab.
    */
-  retireSparse(): boolean {
+  retireSparse(isWorthMoving: typeof isSparse = isSparse): boolean {
     const sparse = this.#chunks
-      .filter(({ heldBytes, liveBytes }) => isSparse(heldBytes, heldBytes - liveBytes))
+      .filter(({ heldBytes, liveBytes }) => isWorthMoving(heldBytes, heldBytes - liveBytes))
       .sort((a, b) => a.liveBytes / a.heldBytes - b.liveBytes / b.heldBytes);
     let room = Math.min(Math.max(chunkBytes, this.heldBytes / 8), this.#chunksLeft * (chunkBytes - classBytesMax));
     for (const chunk of sparse) if ((room -= chunk.liveBytes) >= 0) this.#retire(chunk);
@@ -247,6 +253,13 @@ export class Slab {
     this.heldBytes -= chunk.heldBytes;
     this.unusedBytes -= chunk.heldBytes;
     this.releasedBytes += chunk.heldBytes;
+    this.freeMemory?.(chunk.bytes);
+  }
+
+  /** Frees all blocks. The slab is unusable afterward. */
+  discard(freeMemory: FreeMemory): void {
+    const arrays = [...this.#chunks.map(({ bytes }) => bytes), ...this.#large];
+    for (const memory of arrays) if (memory.length > 0) freeMemory(memory);
   }
 
   /** False if addresses have run out: throwing would crash every server on the write and its replay. */

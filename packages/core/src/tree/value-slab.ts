@@ -4,11 +4,15 @@ import type { Compactable, Compaction } from './compactor.ts';
 import { int } from './row-table.ts';
 import type { RowTable } from './row-table.ts';
 import { Slab } from './slab.ts';
+import type { FreeMemory } from './slab.ts';
 
 /** The work of reading a row, and the overhead of moving a block, in bytes that could be copied instead. */
 const rowCost = 32;
 const moveCost = 128;
 const stepsPerSlice = 16;
+
+/** Far less than a compaction tolerates, for a tree that must make room. */
+const hasUnusedMemory = (held: number, unused: number): boolean => 32 * unused > held;
 
 export class ValueSlab extends Slab implements Compactable {
   readonly #rows: RowTable;
@@ -21,7 +25,25 @@ export class ValueSlab extends Slab implements Compactable {
   }
 
   *compact(): Compaction {
-    if (!this.retireSparse()) return;
+    if (this.retireSparse()) yield* this.#evacuateAll();
+  }
+
+  /** Frees the data of all nodes but the `kept` ones, and then the memory around the remaining blocks. */
+  dropValues(isKept: (node: number) => boolean, freeMemory: FreeMemory): void {
+    const rows = this.#rows;
+    this.freeMemory = freeMemory;
+    for (let node = 0; node < rows.used; node = rows.skipEmpty(node + 1)) {
+      const ints = rows.ints(node);
+      const row = rows.row(node);
+      if (!rows.isLive(node) || ints[row + int.dataLength] <= 0 || isKept(node)) continue;
+      this.free(ints[row + int.dataAddress], ints[row + int.dataLength]);
+      ints[row + int.dataAddress] = 0;
+    }
+    while (this.retireSparse(hasUnusedMemory)) Array.from(this.#evacuateAll());
+    this.freeMemory = undefined;
+  }
+
+  *#evacuateAll(): Compaction {
     const rows = this.#rows;
     let work = 0;
     for (let node = 0, end = rows.used; node < end; node = rows.skipEmpty(node + 1)) {

@@ -57,6 +57,10 @@ export class VoteRight {
     return (Object.keys(guards) as NoVoteReason[]).find((reason) => this.#reasons.includes(reason));
   }
 
+  isSuspendedFor(reason: NoVoteReason): boolean {
+    return this.#reasons.includes(reason);
+  }
+
   get isTreeSuspect(): boolean {
     return this.#reasons.some((reason) => guardOf(reason).isTreeSuspect);
   }

@@ -205,14 +205,26 @@ export class ZabDisk {
     return epochOf(first) > 0 && epochOf(first) === epochOf(history.last);
   }
 
-  /** Reloads the state from disk, because the tree contains truncated transactions. */
+  /** Reloads a tree that has dropped its values for a SNAP, which was then interrupted. */
+  restoreTree(): void {
+    const { history } = this.#local;
+    const { last } = history;
+    this.#local.note('warn', 'the SNAP was interrupted after the tree had dropped its values: reloading it from disk');
+    this.#reload(() => {
+      invariant(history.last === last, 'the files on disk hold the whole history', { last, onDisk: history.last });
+    });
+  }
+
+  /** Replaces the state in memory by that on disk. */
   #reload(then: () => void): void {
     const reload = this.#parts.app.reload();
     const op = this.#ops.start(() => {
       this.#local.restoreHistory(reload.adopt());
       this.#parts.replaced();
     }, then);
-    this.#parts.host.reload(op, () => reload.makeTarget());
+    // A file that was missing at the start has cost the vote already.
+    const needsAllFiles = !this.#local.vote.isSuspendedFor('unverified');
+    this.#parts.host.reload(op, () => reload.makeTarget(), needsAllFiles);
   }
 
   /** Replaces the local state with a leader's snapshot. */

@@ -164,6 +164,7 @@ export class ZabNode implements RoleOwner {
   }
 
   #begin(leader: number): void {
+    invariant(this.#app.hasWholeTree, 'a role begins with a whole tree');
     const { sid, peerType } = this.local.options;
     if (this.#isReadOnly) {
       this.#isReadOnly = false;
@@ -241,10 +242,13 @@ export class ZabNode implements RoleOwner {
     return this.#role instanceof Leader ? this.#role.handOver() : undefined;
   }
 
-  /** Starts the next election or role, once the disk is idle and the backoff has passed. */
+  /** Starts the next election or role, once the disk is idle, the tree is whole and the backoff has passed. */
   #continueWhenIdle(): void {
-    if (this.#state !== 'leaving' || !this.disk.isIdle || this.local.now < this.#backoff.until) return;
-    if (this.#app.stall !== undefined) return;
+    if (this.#state !== 'leaving' || !this.disk.isIdle || this.#app.stall !== undefined) return;
+    // A server that is shutting down needs no tree.
+    if (this.#backoff.until === Infinity) return;
+    if (!this.#app.hasWholeTree) return this.disk.restoreTree();
+    if (this.local.now < this.#backoff.until) return;
     this.#lookingSince = this.local.now;
     if (!this.local.quorums.isVoter(this.#designated ?? -1)) this.#designated = undefined;
     if (this.#designated === undefined) this.#look();

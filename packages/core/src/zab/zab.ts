@@ -64,6 +64,8 @@ export interface IncomingSnapshot {
   lastShared(isSuperseded: boolean): number;
   /** Makes the received snapshot the server's state. */
   adopt(): void;
+  /** Frees a snapshot that will not be installed. */
+  abandon(): void;
 }
 
 /** The logged transactions after the newest snapshot. */
@@ -133,6 +135,8 @@ export interface Application {
   readonly acceptsKeeperWrites?: boolean;
   /** Last zxid applied to the tree. */
   readonly applied: Zxid;
+  /** False once the tree has made room for that of a SNAP. It must then be replaced or reloaded before any other use. */
+  readonly hasWholeTree: boolean;
   /** The low 32 bits of the tree's digest. */
   readonly digest: number;
   /** Scans the whole tree for a node with an mzxid or pzxid strictly between the two zxids. */

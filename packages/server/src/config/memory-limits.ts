@@ -76,7 +76,7 @@ const treeShareMax = 0.46;
 
 /**
  * The default of `treeBytesMax`: the largest tree for which the sizing guide asks for no more than this memory. The
- * other half is for a second tree, as during a SNAP. A server with less than the guide asks for still gets an eighth.
+ * other half is for a SNAP, and for values that change during a snapshot. A server with less than the guide asks for still gets an eighth.
  */
 export function treeCapacity(
   kind: keyof typeof emptyServerBytes,
@@ -86,6 +86,13 @@ export function treeCapacity(
   const bytes = Math.min(Math.max(usable / 2 - emptyServerBytes[kind], container / 8), container * treeShareMax);
   return Math.min(Math.ceil(bytes / mebibyte) * mebibyte, Number.MAX_SAFE_INTEGER);
 }
+
+/**
+ * The memory for the old and the new tree of a SNAP together. It leaves a margin, which two full trees would not: one
+ * may hold a quarter more than its size, as unused memory.
+ */
+export const twoTreesCapacity = (memory: AvailableMemory = availableMemory()): number =>
+  1.5 * treeCapacity('member', memory);
 
 /** A warning if the tree is too large for `memory.high`. That refuses no write, because a site may swap on purpose. */
 export function throttlingWarning(

@@ -8,7 +8,8 @@ import { useFastChecksums } from '../checksums/simd.ts';
 import { hasClientTls, requiredSchemes } from '../config/check-security.ts';
 import type { Config } from '../config/load.ts';
 import type { Membership } from '../config/members.ts';
-import { memoryLimits } from '../config/memory-limits.ts';
+import { memoryLimits, twoTreesCapacity } from '../config/memory-limits.ts';
+import { freeMemory } from './free-memory.ts';
 
 /** Apache gives a standalone server the number 1 in its session ids. */
 const standaloneSessionServerId = 1;
@@ -80,6 +81,7 @@ export function replicaOptions(
     requiredSchemes: requiredSchemes(config),
     outputBytesMax,
     inFlightBytesMax: memoryLimits(config.juteMaxBuffer).inFlightBytesMax,
+    twoTrees: { bytesMax: twoTreesCapacity(), freeMemory },
     sessionlessTimeoutMs: config.sessionlessCnxnTimeoutMs,
     containerCheckMs: config.containerCheckIntervalMs,
     containersPerMinuteMax: config.containerMaxPerMinute,

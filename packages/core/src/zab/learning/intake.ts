@@ -85,6 +85,7 @@ export class Intake {
 
   /** Drops an incomplete snapshot when the connection closes. */
   end(): void {
+    this.#stream?.snapshot.abandon();
     this.#stream = undefined;
   }
 }

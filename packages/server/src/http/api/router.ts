@@ -4,6 +4,7 @@
 import { once } from 'node:events';
 import { ProblemError, apiBase, checkRequest, problemOf, routes, splitKey } from '@corral/api';
 import type { Problem, Route, RouteName } from '@corral/api';
+import { ValuesDropped } from '@corral/core';
 import { errorCodes } from '@corral/protocol';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { Refusal } from '../common/refusal.ts';
@@ -103,6 +104,7 @@ async function serve<C extends TreeCall>(
 function problemOfError(error: unknown, onError: Call['onError']): Problem {
   if (error instanceof ProblemError) return error.problem;
   if (error instanceof Refusal) return problemOf('Forbidden', error.message);
+  if (error instanceof ValuesDropped) return problemOf('Unavailable', error.message);
   // The HTTP library raises its own error for a malformed Content-Type.
   const { statusCode = 500 } = error as { statusCode?: number };
   if (statusCode < 500) return problemOf(statusCode === 415 ? 'UnsupportedMediaType' : 'BadRequest');

@@ -1,0 +1,158 @@
+// A SNAP or a reload where two trees do not fit. The simulator's drill interrupts the same path at every step.
+
+import { openAcl, systemPaths } from '@corral/protocol';
+import { expect, test } from 'vitest';
+import { SnapshotCancelled } from '../state/snapshots.ts';
+import type { ClusterNode } from '../testing/memory-cluster.ts';
+import { digests } from '../testing/started-cluster.ts';
+import { asideDirs, copyFiles, create, stoppedCluster } from '../testing/stopped-cluster.ts';
+import { ValuesDropped } from '../tree/read-view.ts';
+
+const valueBytes = 20_000;
+const paths = Array.from({ length: 50 }, (_, i) => `/n${i}`);
+const treeBytes = paths.length * valueBytes;
+
+const treeOf = (node: ClusterNode) => node.member.state.tree;
+const wholeValues = (node: ClusterNode) => paths.map((path) => treeOf(node).data(treeOf(node).find(path))?.length);
+
+function filled(bytesMax: number) {
+  const cluster = stoppedCluster(3);
+  const freed: number[] = [];
+  const freeMemory = (memory: Uint8Array) => void freed.push(memory.fill(0xdb).length);
+  for (const node of cluster.nodes.values()) {
+    node.ensemble = { commitLogCount: 3, commitLogBytes: 1 << 14 };
+    node.replica = { twoTrees: { bytesMax, freeMemory }, logBytesMax: treeBytes / 4 };
+  }
+  cluster.start();
+  const leader = cluster.elect();
+  const client = leader.connect();
+  for (const path of paths) client.create(path, { data: 'v'.repeat(valueBytes) });
+  const [member, other] = [...cluster.nodes.values()].filter((node) => node !== leader);
+  return { cluster, leader, member, other, freed };
+}
+
+/** Cuts `member` off until it needs a SNAP. */
+function behind(bytesMax: number) {
+  const parts = filled(bytesMax);
+  const { cluster, leader, member, other } = parts;
+  isolate(member);
+  const client = leader.connect();
+  for (let i = 0; i < 10; i++) client.setData('/n0', String(i).repeat(valueBytes));
+  cluster.pass(1000);
+  return { ...parts, other };
+}
+
+function isolate({ cluster, sid }: ClusterNode): void {
+  for (const other of cluster.nodes.keys()) cluster.cut(sid, other);
+  cluster.drop(sid);
+}
+
+function runUntil({ cluster }: ClusterNode, isSo: () => boolean): void {
+  for (let ms = 0; !isSo();) {
+    if (cluster.advance()) continue;
+    expect(++ms).toBeLessThan(10_000);
+    cluster.now++;
+    for (const node of cluster.nodes.values()) node.wake();
+  }
+}
+
+function rejoinUntilDropped(member: ClusterNode): void {
+  member.cluster.cuts.clear();
+  runUntil(member, () => !treeOf(member).isWhole);
+}
+
+test('a member keeps its values through a SNAP if two trees fit', () => {
+  const { cluster, member, freed } = behind(3 * treeBytes);
+  const old = treeOf(member);
+  cluster.cuts.clear();
+  cluster.pass(5000);
+  expect(treeOf(member)).not.toBe(old);
+  expect({ isWhole: old.isWhole, freed }).toEqual({ isWhole: true, freed: [] });
+});
+
+test('a member frees its values for a SNAP that would not fit, and still sees that nothing is lost', () => {
+  const { cluster, member, freed } = behind(1.5 * treeBytes);
+  rejoinUntilDropped(member);
+  const old = treeOf(member);
+  expect(old.memory.heldBytes).toBeLessThan(treeBytes / 20);
+  expect(freed.reduce((sum, bytes) => sum + bytes)).toBeGreaterThan(treeBytes);
+  expect(() => old.data(old.find('/n1'))).toThrow(ValuesDropped);
+  expect(old.data(old.find(systemPaths.config))).not.toHaveLength(0);
+  cluster.pass(5000);
+  expect(member.zab.isServing).toBe(true);
+  expect(digests(cluster).size).toBe(1);
+  expect(asideDirs(member)).toEqual(['/data/history']);
+});
+
+test('no snapshot continues or begins without the values', () => {
+  const { member } = behind(1.5 * treeBytes);
+  const begun = member.member.snapshotSource();
+  expect(begun.next()).not.toBeNull();
+  rejoinUntilDropped(member);
+  expect(() => begun.next()).toThrow(SnapshotCancelled);
+  expect(() => member.member.snapshotSource().next()).toThrow(SnapshotCancelled);
+});
+
+test('after an interrupted SNAP, a member reloads its tree without a delay, and is part of the next quorum', () => {
+  const { cluster, leader, member } = behind(1.5 * treeBytes);
+  const before = { zxid: member.member.applied, digest: treeOf(member).digest.value };
+  rejoinUntilDropped(member);
+  leader.stop();
+  cluster.settleUntil(() => member.zab.state === 'looking');
+  expect({ zxid: member.member.applied, digest: treeOf(member).digest.value }).toEqual(before);
+  expect(wholeValues(member)).toEqual(paths.map(() => valueBytes));
+  create(cluster, '/afterward');
+  expect(treeOf(member).find('/afterward')).toBeGreaterThan(0);
+});
+
+test('a member that shuts down in a SNAP does not reload its tree first', () => {
+  const { cluster, member } = behind(1.5 * treeBytes);
+  rejoinUntilDropped(member);
+  member.now({ kind: 'handOver', restMs: Infinity });
+  cluster.pass(1000);
+  expect({ isIdle: member.member.isIdle, isWhole: treeOf(member).isWhole }).toEqual({ isIdle: true, isWhole: false });
+});
+
+test('a member halts if its files no longer hold the tree that it has dropped', () => {
+  const { cluster, member } = behind(1.5 * treeBytes);
+  member.restart();
+  rejoinUntilDropped(member);
+  for (const [path] of copyFiles(member, /\/(log\.|newestLog)/)) member.files.remove(path);
+  isolate(member);
+  cluster.pass(1000);
+  expect(member.halts).toEqual([expect.stringContaining('the files on disk hold the whole history')]);
+});
+
+test('a reload keeps the evidence that a file is missing', () => {
+  const { cluster, member } = behind(1.5 * treeBytes);
+  member.stop();
+  const [[list, bytes]] = copyFiles(member, /newestLog$/);
+  const withLostLog = new TextDecoder().decode(bytes).replace('\n', '\n/data/log.2\n');
+  member.files.writeDurably(list, new TextEncoder().encode(withLostLog));
+  member.start();
+  expect(member.zab.local.vote.reason).toBe('unverified');
+  rejoinUntilDropped(member);
+  isolate(member);
+  cluster.pass(1000);
+  expect({ halts: member.halts, isWhole: treeOf(member).isWhole }).toEqual({ halts: [], isWhole: true });
+  member.restart();
+  expect(member.zab.local.vote.reason).toBe('unverified');
+});
+
+test('the reload after a TRUNC makes room too', () => {
+  const { cluster, leader, member, other } = filled(1.5 * treeBytes);
+  const client = leader.connect();
+  member.isHeld = other.isHeld = true;
+  client.submit('create', { path: '/uncommitted', data: null, acl: openAcl, flags: 0 });
+  cluster.settle();
+  leader.stop();
+  member.isHeld = other.isHeld = false;
+  cluster.elect();
+  leader.start();
+  const old = treeOf(leader);
+  expect(old.find('/uncommitted')).toBeGreaterThan(0);
+  cluster.pass(5000);
+  expect(leader.zab.role).toMatchObject({ sync: { kind: 'TRUNC' }, isServing: true });
+  expect(old.isWhole).toBe(false);
+  expect(digests(cluster).size).toBe(1);
+});
