@@ -10,6 +10,7 @@ import { Drill, root } from './drill.ts';
 import { interruptFirstEpochs } from './first-epochs.ts';
 import { handOverRepeatedly } from './handovers.ts';
 import { provokeRaces } from './races.ts';
+import { interruptSnaps, snapKnobs } from './snaps.ts';
 
 /** Targeted workloads and their share of runs. The `drill` knob is a 1-based index into this list; 0 means none. */
 const workloads = [
@@ -17,6 +18,7 @@ const workloads = [
   { run: handOverRepeatedly, percent: 4 },
   { run: exerciseCaches, percent: 3 },
   { run: provokeRaces, percent: 2 },
+  { run: interruptSnaps, percent: 4 },
 ];
 const lots = workloads.flatMap(({ percent }, index) => Array<number>(percent).fill(index + 1));
 const delayMaxMs = 2;
@@ -24,13 +26,18 @@ const delayMaxMs = 2;
 /** Knob overrides that shorten the rest of a run, to offset the time of a long targeted workload (drill). */
 export const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
 
-type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan>;
+type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan & typeof snapKnobs>;
 
 /** Picks a run's targeted workload and client thread count. `isMixed`: the ensemble has Apache members. */
 export function drawDrill(random: Random, isMixed: boolean, isSmall: boolean): Drawn {
   const drill = lots.at(random.below(100)) ?? (isMixed && random.chance(25) ? 1 : 0);
   const hasThreads = drill === 0 ? random.chance(2) : workloads[drill - 1].run === exerciseCaches || random.chance(10);
-  return { drill, threads: hasThreads ? random.between(1, 2) : 0, ...(drill > 1 && isSmall && shortPlan) };
+  return {
+    drill,
+    threads: hasThreads ? random.between(1, 2) : 0,
+    ...(drill > 1 && isSmall && shortPlan),
+    ...(workloads[drill - 1]?.run === interruptSnaps && snapKnobs),
+  };
 }
 
 export class Drills {

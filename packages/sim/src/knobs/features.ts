@@ -32,6 +32,8 @@ export interface Features {
   readonly queueBytes: number;
   /** Percentage of a server's inputs before which its compactor runs. */
   readonly compactions: number;
+  /** If 1, two trees never fit: the old one drops its values in every SNAP and reload. */
+  readonly dropsValues: number;
   /** Size limits of a request and a transaction, in bytes. Model clients test these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
@@ -53,6 +55,7 @@ export const noFeatures: Features = {
   diskBudgetBytes: 0,
   queueBytes: 0,
   compactions: 0,
+  dropsValues: 0,
   frameBytesMax: 1_048_575,
   txnBytesMax: 2_097_150,
 };
@@ -83,6 +86,7 @@ export function drawFeatures(random: Random): Features {
     ...(random.chance(6) && { diskBudgetBytes: random.pick([2000, 8000]) }),
     ...(random.chance(8) && { queueBytes: random.pick([1024, 4096]) }),
     ...(random.chance(10) && { compactions: 5 }),
+    ...(random.chance(30) && { dropsValues: 1 }),
   };
 }
 

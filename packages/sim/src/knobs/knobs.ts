@@ -98,8 +98,9 @@ const most = new Map([
   ['localSessions', 2],
   ['keeper', 2],
   ['threads', 8],
-  ['drill', 4],
   ['procedure', 14],
+  ['dropsValues', 1],
+  ['drill', 5],
   ['compactions', 100],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
 ]);

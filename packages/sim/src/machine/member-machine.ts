@@ -42,6 +42,9 @@ function standalone({ sid, seed, startedAt, knobs, host, recovered }: MachineSet
   return new StandaloneMachine(new Replica(options, host, recovered.state, recovered.replayed));
 }
 
+/** Freed memory is overwritten, so that any later use of it shows. */
+const noRoom: ReplicaOptions['twoTrees'] = { bytesMax: 0, freeMemory: (memory) => void memory.fill(0xdb) };
+
 class MemberMachine extends EngineMachine<Member> implements Machine {
   constructor(
     { sid, seed, startedAt, knobs, host, recovered, ...setup }: MachineSetup,
@@ -54,6 +57,7 @@ class MemberMachine extends EngineMachine<Member> implements Machine {
       ...replicaOptions(sid, seed, startedAt, knobs),
       seed: ownSeed,
       treeBytesMax: setup.treeBytesMax ?? 0,
+      twoTrees: knobs.dropsValues > 0 && dialectOf(knobs, sid) === undefined ? noRoom : undefined,
       reconfigEnabled,
       skipAcl: reconfigEnabled,
     };

@@ -22,7 +22,7 @@ export interface RunKnobs extends Knobs {
   readonly endAt: number;
   /** If 1, no fault is injected until all clients are connected. */
   readonly calm: number;
-  /** Targeted workload to run first. 1: first epochs; 2: handovers; 3: read caches; 4: races; 0: none. */
+  /** Targeted workload to run first. 1: first epochs; 2: handovers; 3: read caches; 4: races; 5: SNAPs; 0: none. */
   readonly drill: number;
   /** The operator's procedure to run first, as numbered in the simulator's README; 0: none. */
   readonly procedure: number;

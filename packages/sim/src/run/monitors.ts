@@ -5,6 +5,7 @@ import { HandoverChecker } from '../checkers/handover.ts';
 import { HistoryIdChecker } from '../checkers/history-id.ts';
 import { checkOnlyVoter } from '../checkers/only-voter.ts';
 import { checkTreeSize } from '../checkers/tree-size.ts';
+import { WholeTreeChecker } from '../checkers/whole-tree.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Bounds } from './bounds.ts';
 import { watchPromises } from './election-time.ts';
@@ -27,6 +28,7 @@ export class Monitors {
     });
     watchPromises(cluster);
     const bounds = new Bounds(cluster);
+    const wholeTree = new WholeTreeChecker(auditor.ghost);
     const epochs: number[] = [];
     const walkedAt = new Map<number, number>();
     auditor.afterStep = (sid, machine) => {
@@ -34,6 +36,7 @@ export class Monitors {
       const now = clock.mono(queue.now);
       handover.stepped(sid, machine, now);
       bounds.stepped(process!, machine, now);
+      wholeTree.stepped(sid, machine);
       if (machine.isServing && process!.isDiskIdle) checkOnlyVoter(auditor.ghost, auditor.ghost.server(sid));
       if (Math.abs(machine.applied - (walkedAt.get(sid) ?? 0)) >= txnsPerWalk) {
         walkedAt.set(sid, machine.applied);
