@@ -67,6 +67,7 @@ export const parts = {
   'packages-data': { tier: 'full', paths: under('tests/packaging', 'backup/ migrate/') },
   guest: { tier: 'full', paths: ['tests/packaging/guest/'] },
   'guest-power': { tier: 'full', paths: ['tests/packaging/guest/power.'] },
+  'guest-snap': { tier: 'full', paths: ['tests/packaging/guest/snap.'] },
   'guest-ensemble': { tier: 'full', paths: ['tests/packaging/guest/ensemble/'], alone: true },
   'guest-docker': {
     tier: 'full',
@@ -98,6 +99,7 @@ export const parts = {
   platforms: { tier: 'full', paths: ['tests/platforms/'] },
   bench: { tier: 'full', paths: ['tests/bench/'] },
   faults: { tier: 'ci', paths: ['tests/faults/'] },
+  'faults-memory': { tier: 'full', paths: under('tests/faults', 'full-tree. leak.'), alone: true },
   docs: { tier: 'ci', paths: ['tests/integration/docs/', 'packages/site/'], reads: docs, shared: true },
   'simulation-seeds': { tier: 'ci', paths: ['tests/simulation/campaign/campaign.'] },
   'simulation-starts': {

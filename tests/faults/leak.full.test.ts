@@ -1,27 +1,18 @@
-// Clients leak nodes into servers with default settings. RLIMIT_DATA stands in for a container. It is stricter: it also
-// counts pages that were never written, such as thread stacks and the unused end of a chunk.
+// Clients leak nodes into servers with default settings and little memory.
 
-import { readFileSync } from 'node:fs';
-import { ZkError, connect } from '@corral/client';
+import { ZkError } from '@corral/client';
 import type { Client } from '@corral/client';
 import { lock } from '@corral/recipes';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Ensemble } from '../harness/ensemble.ts';
 import { startEnsemble, startServer, step } from '../harness/fixtures.ts';
 import { corral } from '../harness/places.ts';
 import { ended, run } from '../harness/process.ts';
-import type { Command, Server } from '../harness/server.ts';
+import type { Command } from '../harness/server.ts';
 import { until } from '../harness/wait.ts';
+import { clientOf, expectAllRunning, guideBytes, limitedTo, metric, outrunCommitLog } from './memory-limit.ts';
 
 const memory = 512 << 20;
-/** The largest tree for which the sizing guide asks for this memory. */
-const guideBytes = (bytes: number): number => (bytes - (bytes > memory ? 100e6 : 0)) / 2 - 162e6;
-
-/** Node 24 maps this much for code, and cannot start with less. Node 20 maps only what it uses. */
-const codeRange = parseInt(process.versions.node) >= 24 ? 512 << 20 : 0;
-const limitedTo =
-  (bytes: number) =>
-  ([program, args]: Command): Command => ['prlimit', [`--data=${bytes + codeRange}`, program, ...args]];
 const limited = limitedTo(memory);
 
 const leaks = [
@@ -31,21 +22,12 @@ const leaks = [
 ] as const;
 type Leak = Omit<(typeof leaks)[number], 'bytes'> & { bytes: number };
 
-const metric = async (server: Server, name: string): Promise<number> =>
-  Number(new RegExp(`^zk_${name}\\t(.*)`, 'm').exec(await server.word('mntr'))?.[1]);
-
-async function clientOf({ connectString }: Server | Ensemble): Promise<Client> {
-  const zk = await connect(connectString, { sessionTimeout: 40_000, callTimeout: 180_000 });
-  onTestFinished(() => zk.close());
-  return zk;
-}
-
 /** Creates nodes until that is refused. Fails once they could not have fit the memory. */
-async function fill(zk: Client, { path, mode, bytes }: Leak, batch: number, bytesMax = memory): Promise<void> {
+async function fill(zk: Client, { path, mode, bytes }: Leak, batch: number): Promise<void> {
   const data = new Uint8Array(bytes);
   let sent = 0;
   const write = async (): Promise<void> => {
-    while ((sent += batch * (200 + bytes)) < bytesMax) {
+    while ((sent += batch * (200 + bytes)) < memory) {
       const tx = zk.multi();
       for (let n = 0; n < batch; n++) tx.create(`${path}/n`, data, { mode });
       await tx.commit();
@@ -56,23 +38,16 @@ async function fill(zk: Client, { path, mode, bytes }: Leak, batch: number, byte
 }
 
 /** Restarts a follower after it has missed more than the commit log holds. */
-async function synchronize(ensemble: Ensemble, zk: Client, oldTree: 'kept' | 'lost', bytes = memory): Promise<void> {
+async function synchronize(ensemble: Ensemble, zk: Client, oldTree: 'kept' | 'lost'): Promise<void> {
   const leader = await ensemble.whole();
   const [follower] = ensemble.others(leader);
   const snaps = await metric(leader, 'snap_count');
   await follower.stop('SIGKILL');
   if (oldTree === 'lost') follower.wipe();
-  else for (let n = 0; n < 80; n++) await zk.set('/ballast', new Uint8Array(500_000));
+  else await outrunCommitLog(zk);
   await follower.start();
   expect(await metric(leader, 'snap_count')).toBe(snaps + 1);
-  expect(await metric(follower, 'tree_size_bytes')).toBeGreaterThan(guideBytes(bytes));
-}
-
-function expectAllRunning({ members }: Ensemble, stage: string): void {
-  for (const member of members) expect(member.running, member.logTail()).toBe(true);
-  const mebibytes = (field: string): string =>
-    members.map(({ pid }) => parseInt(readFileSync(`/proc/${pid}/status`, 'utf8').split(`${field}:`)[1]) >> 10).join();
-  console.log(`${stage}: peak resident MiB ${mebibytes('VmHWM')}, data MiB ${mebibytes('VmData')}`);
+  expect(await metric(follower, 'tree_size_bytes')).toBeGreaterThan(guideBytes(memory));
 }
 
 async function survive(ensemble: Ensemble, leak: Leak): Promise<void> {
@@ -113,22 +88,6 @@ test('three members with 512 MiB survive leaks of small nodes, large values and 
   await zk.close();
   for (const leak of leaks) await survive(ensemble, leak);
 }, 1_200_000);
-
-test.each([768, 2048])(
-  'a member with %i MiB receives a snapshot beside a full tree of large values',
-  async (mebibytes) => {
-    const bytes = mebibytes * 2 ** 20;
-    const ensemble = await startEnsemble(3, { wrap: limitedTo(bytes) });
-    const zk = await clientOf(await ensemble.whole());
-    await zk.create('/ballast', new Uint8Array(500_000));
-    await zk.create('/large', '');
-    // This size has the most padding.
-    await fill(zk, { ...leaks[1], bytes: 2 ** 15 + 1 }, 1, bytes);
-    await synchronize(ensemble, zk, 'kept', bytes);
-    expectAllRunning(ensemble, `${mebibytes} MiB`);
-  },
-  600_000,
-);
 
 test('the doctor and a failed start say that a tree is too large for the memory', async () => {
   let wrap = (command: Command): Command => command;
