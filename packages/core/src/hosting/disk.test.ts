@@ -5,11 +5,13 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, test, vi } from 'vitest';
 import type { SnapshotSource } from '../contract/effects.ts';
 import { appendRecord } from '../log/log-codec.ts';
-import { LogScanner } from '../log/log-scanner.ts';
+import { LogScanner, logSourceOf } from '../log/log-scanner.ts';
+import { listedPaths, newestLogFiles } from '../log/newest-log.ts';
 import { SnapshotWriter } from '../log/snapshot-writer.ts';
 import { MemoryFiles } from '../log/testing/memory-files.ts';
 import { Disk } from './disk.ts';
 import { PlainStorage } from './plain-disk.ts';
+import { purge } from './purge.ts';
 import { run, wait } from './steps.ts';
 import type { Steps } from './steps.ts';
 
@@ -19,11 +21,15 @@ const dir = '/data';
 class Bench {
   readonly files = new MemoryFiles();
   readonly #changes: (() => void)[] = [];
-  readonly disk = new Disk(new PlainStorage(this.files, (change) => this.#changes.push(change)), {
-    snapDir: dir,
-    logDir: dir,
-  });
+  readonly disk: Disk;
   readonly log: string[] = [];
+
+  constructor(logDir = dir) {
+    this.disk = new Disk(new PlainStorage(this.files, (change) => this.#changes.push(change)), {
+      snapDir: dir,
+      logDir,
+    });
+  }
 
   /** A callback that records its name, or the error. */
   readonly as = (name: string) => (error: Error | undefined) => void this.log.push(error?.message ?? name);
@@ -278,4 +284,61 @@ test('a truncation cancels a snapshot that waits for a configuration file, or fo
     ['config', 'truncate', 'config'],
     ['snapshot.1', 'snapshot.2'],
   ]);
+});
+
+const isOpen = ({ files }: Bench, path: string): boolean =>
+  new LogScanner(logSourceOf(files, path)).openFrom !== undefined;
+
+test('closing finishes the log after the pending operations', () => {
+  const { bench, disk, log, as } = benchOf();
+  disk.append(1, 1 as Zxid, records(1, 2), as('append'));
+  disk.snapshot(snapshotAt(2), () => undefined);
+  disk.close(as('close'));
+  expect(disk.queueLength).toBe(3);
+  bench.advance();
+  expect([log, disk.queueLength]).toEqual([['append', 'close'], 0]);
+  expect([bench.zxids('log.1'), isOpen(bench, `${dir}/log.1`)]).toEqual([[1, 2], false]);
+});
+
+test('after a failure, closing fails, and releasing abandons the snapshot and leaves the log as it is', () => {
+  const { bench, disk, log, as } = benchOf();
+  const path = `${dir}/log.1`;
+  disk.append(1, 1 as Zxid, records(1, 1), as('append'));
+  bench.advance();
+  bench.files.broken.add(path);
+  disk.append(2, 2 as Zxid, records(2, 2), as('append'));
+  disk.close(as('close'));
+  bench.advance();
+  bench.files.broken.clear();
+  const before = bench.files.content.get(path)!.slice();
+  disk.snapshot(snapshotAt(1), as('snapshot'));
+  disk.release(as('release'));
+  bench.advance();
+  expect(log).toEqual(['append', `EIO: ${path}`, `EIO: ${path}`, expect.stringContaining('has halted'), 'release']);
+  expect([bench.names, bench.files.content.get(path), isOpen(bench, path)]).toEqual([['log.1'], before, true]);
+});
+
+test('with a log directory of its own, a new log is listed there before its append completes', () => {
+  const bench = new Bench('/logs');
+  const { disk, files, log } = bench;
+  disk.append(1, 1 as Zxid, records(1, 1), bench.as('append'));
+  while (log.length === 0) bench.advance(1);
+  expect(newestLogFiles(files, disk.dirs)).toEqual(['/logs/newestLog.pending']);
+  expect(listedPaths(files, disk.dirs)).toEqual(['/logs/log.1']);
+  bench.advance();
+  expect(newestLogFiles(files, disk.dirs)).toEqual([`${dir}/newestLog`]);
+  expect(listedPaths(files, disk.dirs)).toEqual(['/logs/log.1']);
+});
+
+test("the files of a stopped server are purged without the disk's queues", () => {
+  const { bench, disk, as } = benchOf();
+  for (const zxid of [1, 2, 3]) {
+    disk.append(zxid, zxid as Zxid, records(zxid, zxid), as('append'));
+    disk.snapshot(snapshotAt(zxid), as('snapshot'));
+    bench.advance();
+    disk.roll();
+  }
+  run(purge(disk.storage, disk.dirs, 2), as('purge'));
+  bench.advance();
+  expect(bench.names).toEqual(['log.2', 'log.3', 'snapshot.2', 'snapshot.3']);
 });

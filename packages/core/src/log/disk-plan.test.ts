@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { planDisk } from './disk-plan.ts';
+import { asideBytes, planDisk } from './disk-plan.ts';
 import type { MeasuredAside, DiskPlan, DiskPolicy, DiskUsage, MeasuredFile, Volume } from './disk-plan.ts';
 
 /** Each file was written at the time of its zxid. */
@@ -77,4 +77,8 @@ describe('the next snapshot', () => {
     expect(plan({ snapVolume: free(9) }).hasRoomForSnapshot).toBe(false);
     expect(plan({ snapVolume: free(9), temporaryBytes: 8 }).hasRoomForSnapshot).toBe(true);
   });
+});
+
+it('adds up the set-aside data of both directories', () => {
+  expect(asideBytes([aside('damaged-1', 100, 20), aside('discarded-2', 3)])).toBe(123);
 });

@@ -203,3 +203,7 @@ test('the size estimate of a transaction is a tight upper bound', () => {
     }),
   );
 });
+
+test('a transaction of no known kind is never encoded', () => {
+  expect(() => encode(header, { kind: 'rename' } as unknown as Txn)).toThrow('unhandled transaction {"kind":"rename"}');
+});

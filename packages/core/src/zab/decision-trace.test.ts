@@ -53,3 +53,19 @@ test('only the latest steps are remembered', () => {
   for (let n = 1; n <= 5000; n++) trace.add('proposed', 1, z(n - 1), z(n), n, n);
   expect([trace.find(z(1)), trace.find(z(5000))?.proposed?.by]).toEqual([undefined, 1]);
 });
+
+test('lists the steps of one transaction in order, from its last proposal on', () => {
+  const trace = new DecisionTrace();
+  trace.add('proposed', 1, z(0), z(5), 90, 990);
+  trace.add('proposed', 2, z(0), z(5), 100, 1000);
+  trace.add('accepted', 2, z(0), z(2), 101, 1001);
+  trace.add('proposed', 2, z(5), z(9), 102, 1002);
+  trace.add('accepted', 3, z(0), z(9), 103, 1003);
+  trace.add('decided', 2, z(2), z(9), 104, 1004);
+  expect(trace.stepsOf(z(3))).toMatchObject([
+    { step: 'proposed', sid: 2, now: 100 },
+    { step: 'accepted', sid: 3, now: 103 },
+    { step: 'decided', sid: 2, now: 104 },
+  ]);
+  expect(trace.stepsOf(z(10))).toEqual([]);
+});

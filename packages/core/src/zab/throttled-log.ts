@@ -62,9 +62,4 @@ export class RepeatedNotes {
     if (tries <= 1) this.#note(level, message, fields);
     else this.write(now, message.replace(/\d+/g, ''), level, message, { ...fields, tries });
   }
-
-  /** Resets the rate limit for one kind of log message. */
-  forget(kind: string): void {
-    this.#kinds.delete(kind);
-  }
 }

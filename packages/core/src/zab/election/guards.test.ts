@@ -107,3 +107,28 @@ test('a new ensemble that cannot reach its first leader reports no voter with da
   expect(cluster.leader).toBeUndefined();
   expect([...cluster.nodes.values()].map((node) => logged(node, 'a voter with data'))).toEqual([0, 0, 0]);
 });
+
+test('of two announced configurations, the newer one is offered to the operator', () => {
+  const cluster = new MemoryCluster(4);
+  cluster.start();
+  cluster.elect();
+  for (const node of cluster.nodes.values()) node.stop();
+  cluster.node(2).ensemble = { reconfigEnabled: true, config: configOf('100000000', 0, 1, 2) };
+  cluster.node(3).ensemble = { reconfigEnabled: true, config: configOf('100000001', 2, 3) };
+  cluster.node(4).ensemble = { reconfigEnabled: true, config: configOf('100000002', 2, 4) };
+  const { obstacles } = waiting(cluster, 3, 2, 4).node(2).zab.guards;
+  expect(obstacles.map(({ repair }) => repair)).toEqual([expect.stringContaining('accept-config 0x100000002')]);
+});
+
+test('an ensemble of one that grows names the new voter that is not running', () => {
+  const cluster = new MemoryCluster(3);
+  const old = cluster.node(1);
+  old.ensemble = { config: configOf('0', 1) };
+  waiting(cluster, 1).elect().connect().create('/a');
+  old.stop();
+  old.ensemble = {};
+  waiting(cluster, 1, 2);
+  expect(cluster.leader).toBeUndefined();
+  for (const sid of [1, 2]) expect(logged(cluster.node(sid), 'Start server 3 with the same server.N lines')).toBe(1);
+  expect(waiting(cluster, 3).elect().connect().children('/')).toContain('a');
+});
