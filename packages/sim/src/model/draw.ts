@@ -18,6 +18,7 @@ export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
     if (knobs.sequencesLeft > 0 && random.chance(30)) return drawWorn(random);
     if (hasSmallLimits(knobs) && random.chance(20)) return [drawLarge(random, knobs)];
     if (hasQuota(knobs) && random.chance(25)) return drawGrowth(random);
+    if (knobs.childListBytesMin > 0 && random.chance(30)) return drawListing(random);
     return [drawRequest(random, mayBePrivate)];
   };
   return Array.from({ length: random.pick([1, 1, 2, 4]) }, draw).flat();
@@ -94,6 +95,17 @@ const drawGrowth = (random: Random): ModelRequest[] => [
   { kind: 'set', path: random.pick(['/v', '/v/a']), value: '.'.repeat(random.below(16)), version: -1 },
   { kind: 'get', path: usagePath, watch: false },
 ];
+
+/** Lists a parent twice, so that its server caches the list, and once more after each change of a child. */
+function drawListing(random: Random): ModelRequest[] {
+  const list: Read = { kind: 'children', path: '/v', watch: false };
+  const path = random.pick(['/v/a', '/v/b']);
+  const changes = random.shuffle<Write>([
+    { kind: 'create', path, value: '', mode: 'persistent' },
+    { kind: 'delete', path, version: -1 },
+  ]);
+  return [list, list, ...changes.flatMap((change) => [change, list, list])];
+}
 
 function drawWorn(random: Random): ModelRequest[] {
   const path = `${wornPath}/n`;
