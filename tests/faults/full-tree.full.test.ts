@@ -22,6 +22,7 @@ const trees = [
   { kind: 'large values', mebibytes: 2048, nameBytes: 0, dataBytes: 2 ** 15 + 1, peakShare: 0.85 },
   { kind: 'large values', mebibytes: 768, nameBytes: 0, dataBytes: 2 ** 15 + 1, peakShare: 0.85 },
   { kind: 'small nodes', mebibytes: 2048, nameBytes: 0, dataBytes: 100, peakShare: 0.85 },
+  { kind: 'distinct ACLs', mebibytes: 2048, nameBytes: 0, dataBytes: 0, peakShare: 0.85, hasAcls: true },
   // Paths exist twice in any case.
   { kind: 'long names', mebibytes: 2048, nameBytes: 1000, dataBytes: 0, peakShare: 0.95 },
 ];
@@ -30,13 +31,15 @@ type Tree = (typeof trees)[number];
 const batchBytes = 200_000;
 const patiently = { timeoutMs: 300_000 };
 
+const aclOf = (user: string) => [{ perms: 31, scheme: 'digest', id: `${user}:${'x'.repeat(28)}` }];
+
 /** Creates nodes until that is refused, and returns their number. */
-async function fill(zk: Client, pathOf: (n: number) => string, dataBytes: number): Promise<number> {
+async function fill(zk: Client, pathOf: (n: number) => string, dataBytes: number, hasAcls = false): Promise<number> {
   const data = new Uint8Array(dataBytes);
   const batch = Math.ceil(batchBytes / (200 + pathOf(0).length + dataBytes));
   for (let count = 0; ; count += batch) {
     const tx = zk.multi();
-    for (let n = count; n < count + batch; n++) tx.create(pathOf(n), data);
+    for (let n = count; n < count + batch; n++) tx.create(pathOf(n), data, hasAcls ? { acl: aclOf(pathOf(n)) } : {});
     try {
       await tx.commit();
     } catch (error) {
@@ -47,15 +50,15 @@ async function fill(zk: Client, pathOf: (n: number) => string, dataBytes: number
 }
 
 /** Replaces a fifth of the nodes by larger ones, which cannot use their memory. */
-async function fillWithHoles(zk: Client, { nameBytes, dataBytes }: Tree): Promise<void> {
+async function fillWithHoles(zk: Client, { nameBytes, dataBytes, hasAcls }: Tree): Promise<void> {
   const first = (n: number): string => `/first${n}`.padEnd(nameBytes, 'x');
-  const count = await fill(zk, first, dataBytes);
+  const count = await fill(zk, first, dataBytes, hasAcls);
   for (let from = 0; from < count; from += 2000) {
     const tx = zk.multi();
     for (let n = from; n < Math.min(count, from + 2000); n += 5) tx.delete(first(n));
     await tx.commit();
   }
-  await fill(zk, (n) => `/second${n}`.padEnd(2 * nameBytes, 'x'), 2 * dataBytes);
+  await fill(zk, (n) => `/second${n}`.padEnd(2 * nameBytes, 'x'), 2 * dataBytes, hasAcls);
 }
 
 /** Returns a follower that has begun to receive a snapshot, and has made room for it. */

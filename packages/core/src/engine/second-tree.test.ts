@@ -84,6 +84,18 @@ test('a member frees its values for a SNAP that would not fit, and still sees th
   expect(asideDirs(member)).toEqual(['/data/history']);
 });
 
+test('the new tree shares equal ACLs with the old one', () => {
+  const { cluster, leader, member } = filled(3 * treeBytes);
+  leader.connect().create('/private', { acl: [{ perms: 31, id: { scheme: 'ip', id: '10.0.0.1' } }] });
+  const old = treeOf(member);
+  member.zab.local.replacement.isRequested = true;
+  cluster.drop(member.sid);
+  cluster.pass(5000);
+  const tree = treeOf(member);
+  expect(tree).not.toBe(old);
+  expect(tree.acl(tree.find('/private'))).toBe(old.acl(old.find('/private')));
+});
+
 test('no snapshot continues or begins without the values', () => {
   const { member } = behind(1.5 * treeBytes);
   const begun = member.member.snapshotSource();

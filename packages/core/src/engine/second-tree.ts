@@ -8,12 +8,14 @@ import type { ReplicaOptions } from '../contract/options.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import type { State } from '../state/state.ts';
 
+const heldBy = ({ tree }: State): number => tree.memory.heldBytes + tree.acls.bytes;
+
 /** An empty state that makes room for itself as it is loaded. */
 export function stateBeside(old: State, options: ReplicaOptions, host: Host, entriesKept = 0): RestoredState {
   const { twoTrees } = options;
   const makeRoom = (): void => {
     if (twoTrees === undefined || !old.tree.isWhole) return;
-    if (old.tree.memory.heldBytes + state.tree.memory.heldBytes <= twoTrees.bytesMax) return;
+    if (heldBy(old) + heldBy(state) <= twoTrees.bytesMax) return;
     const message =
       `the old and the new tree need more than ${byteText(twoTrees.bytesMax)}, so the old one drops its values. ` +
       'If the synchronization fails, it is reloaded from disk';
@@ -21,5 +23,6 @@ export function stateBeside(old: State, options: ReplicaOptions, host: Host, ent
     old.tree.dropValues(twoTrees.freeMemory);
   };
   const state: RestoredState = new RestoredState({ ...options, loading: makeRoom }, entriesKept);
+  state.tree.acls.shareWith(old.tree.acls);
   return state;
 }

@@ -30,6 +30,8 @@ export class AclTable {
   /** The id for each id of the snapshot, while that is loaded. */
   readonly #loaded = new Map<number, number>();
   #hasKeptAll = true;
+  /** The table of the tree that this one will replace, while a snapshot is loaded. */
+  #previous: AclTable | undefined;
   readonly #expected = new Set<number>();
   /** Most writes in a row have the same ACL, and comparing it is much cheaper than building its key. */
   #last: Pick<Entry, 'acl' | 'key'> = { acl: [], key: '[]' };
@@ -46,8 +48,7 @@ export class AclTable {
   }
 
   referencesOf(key: string): number {
-    const id = this.#byKey.get(key);
-    return id === undefined ? 0 : this.#byId[id]!.references;
+    return this.#entryOf(key)?.references ?? 0;
   }
 
   get(id: number): readonly Acl[] {
@@ -77,9 +78,21 @@ export class AclTable {
     if (this.#byKey.get(entry.key) === id) this.#byKey.delete(entry.key);
   }
 
+  /** Makes `load` reuse the objects of equal ACLs. Two copies of a large table might not fit the JavaScript heap. */
+  shareWith(previous: AclTable): void {
+    this.#previous = previous;
+  }
+
+  #entryOf(key: string): Entry | undefined {
+    const id = this.#byKey.get(key);
+    return id === undefined ? undefined : this.#byId[id];
+  }
+
   /** Adds an ACL from a snapshot, without references yet. Returns its id in this table. */
   load(storedId: number, acl: readonly Acl[]): number {
-    const id = this.#add(acl, this.keyOf(acl));
+    const key = this.keyOf(acl);
+    const shared = this.#previous && this.#previous.#entryOf(key);
+    const id = this.#add(shared?.acl ?? acl, shared?.key ?? key);
     this.#loaded.set(storedId, id);
     return id;
   }
@@ -117,6 +130,7 @@ export class AclTable {
       if (this.#byId[id]!.references === 0) this.release(id);
     }
     this.#loaded.clear();
+    this.#previous = undefined;
   }
 
   /** Number of ACLs in the table. */
