@@ -1,3 +1,4 @@
+import { openAcl } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { plainOptions } from '../testing/memory-replica.ts';
 import { nextEntry, randomOf } from '../testing/random-history.ts';
@@ -37,4 +38,21 @@ test.each([1, 2, 3, 4, 5])('two trees share no change after their histories fork
     advance([trees[1]], step === 0 ? 2 ** 32 : 0);
     expect(lastShared(trees[1], trees[0])).toBeLessThanOrEqual(fork);
   }
+});
+
+test.each([1, 2 ** 31 - 1, -5, -1])('a setACL after ACL version %i is noticed', (aversion) => {
+  const withAclVersion = (version) => {
+    const { tree } = RestoredState.fresh(plainOptions);
+    const node = { path: '/n', data: null, acl: openAcl, ephemeral: false, parentCversion: -1, ttlMs: 0 };
+    tree.apply({ clientId: 1n, cxid: 0, zxid: 1, time: 1 }, { kind: 'create', code: 1, ...node });
+    tree.apply({ clientId: 1n, cxid: 0, zxid: 2, time: 2 }, { kind: 'setAcl', path: '/n', acl: openAcl, version });
+    tree.lastZxid = 2;
+    return tree;
+  };
+  const [earlier, later] = [withAclVersion(aversion), withAclVersion((aversion + 1) | 0)];
+  expect(supersedes(later, earlier)).toBe(true);
+  expect(supersedes(earlier, later)).toBe(false);
+  // In another epoch, nothing shows that the later tree has the last setACL.
+  later.lastZxid = 2 ** 32 + 1;
+  expect(supersedes(later, earlier)).toBe(false);
 });

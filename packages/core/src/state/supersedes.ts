@@ -22,7 +22,7 @@ export function supersedes(later: ReadView, tree: ReadView, shared = 0): boolean
   };
   const root = match(0);
   if (root < 0 || !isLater(theirs, ours)) return false;
-  const hasOtherAcl = (): boolean => ours.aversion > 0 && theirs.aversion > ours.aversion;
+  const hasOtherAcl = (): boolean => ours.aversion !== 0 && theirs.aversion !== ours.aversion;
   // A setACL leaves no zxid in its node, so it may be the last transaction.
   let newest: number = hasOtherAcl() ? tree.lastZxid : 0;
   const parents: [node: number, other: number][] = [[0, root]];
@@ -88,7 +88,7 @@ const isLater = (theirs: SnapshotNode, ours: SnapshotNode): boolean =>
   (theirs.version === ours.version
     ? theirs.mzxid === ours.mzxid && theirs.mtime === ours.mtime
     : ((theirs.version - ours.version) | 0) > 0) &&
-  theirs.aversion >= ours.aversion &&
+  ((theirs.aversion - ours.aversion) | 0) >= 0 &&
   theirs.cversion >= ours.cversion;
 
 const deletesOf = (tree: ReadView, node: number): number => tree.cversion(node) - tree.childCount(node);
