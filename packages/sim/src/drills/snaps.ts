@@ -1,7 +1,6 @@
 // A member falls behind, and drops the values of its tree for the SNAP. Something interrupts that, any number of events later.
 
 import type { SimNode } from '../cluster/node.ts';
-import { snapshotOnDemand } from '../faults/read-only.ts';
 import { setRoot } from './drill.ts';
 import type { Drill } from './drill.ts';
 
@@ -31,10 +30,11 @@ export function interruptSnap(drill: Drill, node: SimNode, interruption: Interru
   const { cluster } = drill;
   const { ghost } = cluster.auditor;
   if (!ghost.hasQuorum(({ sid }) => sid !== node.sid)) return false;
+  const continueSnapshot = drill.random.chance(50) ? beginSnapshot(node) : undefined;
   fallBehind(drill, node);
   for (const other of drill.members) cluster.network.narrow(other.sid, node.sid, linkBytes, 1);
   if (!cluster.runUntil(() => !isWhole(node), waitMs)) return false;
-  ghost.mark('a tree drops its values during a snapshot', node.process?.isDiskIdle === false);
+  ghost.mark('a tree drops its values during a snapshot', continueSnapshot?.() === true);
   for (let event = 0; event < events && !isWhole(node); event++) cluster.step();
   if (isWhole(node)) return false;
   cluster.note(`* the SNAP of ${node.name} is interrupted: ${interruption}`);
@@ -45,9 +45,21 @@ export function interruptSnap(drill: Drill, node: SimNode, interruption: Interru
 
 const isWhole = (node: SimNode): boolean => node.process?.machine?.tree?.isWhole !== false;
 
+/** A snapshot that waits for its disk until the result is called. That returns false if the tree was replaced meanwhile. */
+function beginSnapshot(node: SimNode): (() => boolean) | undefined {
+  const machine = node.process?.machine;
+  if (machine?.isServing !== true) return undefined;
+  const { tree } = machine;
+  const source = machine.snapshotSource();
+  return () => {
+    if (node.process?.machine?.tree !== tree) return false;
+    node.process!.snapshot(source);
+    return true;
+  };
+}
+
 function fallBehind(drill: Drill, node: SimNode): void {
   const { cluster, random } = drill;
-  if (random.chance(50)) snapshotOnDemand(cluster, node, 1);
   const client = drill.connect(node);
   cluster.runUntil(() => client.isConnected, waitMs);
   cluster.note(`* ${node.name} is partitioned`);
@@ -91,7 +103,6 @@ function interrupt(drill: Drill, node: SimNode, interruption: Interruption): voi
 /** Invariant 84: the member reloads without waiting for a leader or a backoff. */
 function expectReload({ cluster }: Drill, node: SimNode): void {
   const { ghost } = cluster.auditor;
-  // A disk that is busy with a snapshot in tiny chunks takes longer.
   const hasStopped = (): boolean => node.process?.isDiskIdle !== false;
   cluster.run(reloadMsMax);
   cluster.runUntil(hasStopped, waitMs);
