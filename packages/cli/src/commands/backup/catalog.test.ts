@@ -64,7 +64,7 @@ class MadeUpStore implements Store {
   firstKeys(id: string, prefix: string, after = 'log.0'): Promise<string[]> {
     const { from, txns } = this.#shapes.get(id)!;
     const first = Math.max(0, Math.ceil((Number.parseInt(after.slice(4), 16) - from) / txns));
-    const keys = this.#keys(id, first, this.removed.size === 0 ? 1 : 100);
+    const keys = this.#keys(id, first, 1);
     return Promise.resolve(keys.filter((key) => key.startsWith(`${id}/${prefix}`)));
   }
 
@@ -130,6 +130,13 @@ describe('five years of daily chains, with 2,190,000 segments', () => {
     const { store, ids, listedDays } = await aged();
     expect(await prune(await readCatalog(store), 0, start + 3.5 * dayMs)).toEqual(ids.slice(0, 3));
     expect([listedDays(), store.removed.size]).toEqual([[0, 1, 2, 3], 3 * (segments + 2)]);
+  });
+
+  it('keep a chain without a manifest from a prune, without listing it', async () => {
+    const { store, ids, listedDays } = await aged();
+    store.removed.add((await store.firstKeys(ids[0], 'manifest.'))[0]);
+    expect(await prune(await readCatalog(store), 0, start + 2.5 * dayMs)).toEqual([ids[1]]);
+    expect(listedDays()).toEqual([1, 2]);
   });
 
   it('list only the chains that a search of the history reaches', async () => {

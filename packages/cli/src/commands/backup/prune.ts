@@ -3,7 +3,7 @@
 
 import type { Catalog } from './catalog.ts';
 import { isManifestKey, keysIn, listChain, outlineOf } from './chain.ts';
-import type { Chain, ChainHead, Outline } from './chain.ts';
+import type { Chain, ChainDir, ChainHead, Outline } from './chain.ts';
 import { parseSegment } from './objects.ts';
 import { contentsOf, partKeysOf } from './replay.ts';
 import { Damaged } from './store.ts';
@@ -32,9 +32,10 @@ export async function prune(catalog: Catalog, keepMs: number, now: number): Prom
     if (succession !== undefined) successions.push(succession);
   }
   const removed: string[] = [];
+  const isOld = ({ time }: ChainDir): boolean => time < now - abandonedMs;
+  const damaged = new Set((await catalog.damaged(isOld)).map(({ id }) => id));
   // Each directory is judged by the listing from which it is removed, because a running backup may have added to it.
-  for (const directory of catalog.others) {
-    if (directory.problem !== undefined || !(directory.time < now - abandonedMs)) continue;
+  for (const directory of catalog.others.filter((one) => isOld(one) && !damaged.has(one.id))) {
     const keys = await keysIn(store, directory);
     if (keys.length === 0 || keys.some((key) => isManifestKey(key) || parseSegment(key))) continue;
     await removeKeys(store, keys);
