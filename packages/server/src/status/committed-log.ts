@@ -18,7 +18,7 @@ import { selectedIn } from '../storage/path-filter.ts';
 import type { Selection } from '../storage/path-filter.ts';
 import type { CommittedLog, ServerStatus } from './server-status.ts';
 
-/** A page of the admin command `txn_log` ends with the record that reaches either limit. */
+/** A page of the admin command `txn_log` ends with the record that reaches either limit. Backups rely on its size. */
 const pageLimits = { bytes: 4 << 20, ms: 1000 };
 const diskWait = { stepMs: 2, msMax: 5000 };
 
