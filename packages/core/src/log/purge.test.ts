@@ -1,13 +1,29 @@
 import fc from 'fast-check';
 import type { Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { logsAfter } from './file-names.ts';
+import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import type { NamedFile } from './file-names.ts';
 import { decidePurge } from './purge.ts';
 
 const logs = (...zxids: number[]): NamedFile[] => zxids.map((zxid) => ({ name: `log.${zxid}`, zxid: zxid as Zxid }));
 const snapshots = (...zxids: number[]): (NamedFile & { valid: boolean })[] =>
   zxids.map((zxid) => ({ name: `snapshot.${Math.abs(zxid)}`, zxid: Math.abs(zxid) as Zxid, valid: zxid >= 0 }));
+
+test('files are ordered by zxid, also where their names gain a digit', () => {
+  const names = [
+    'snapshot.100000005',
+    'snapshot.fffffff0',
+    'snapshot.7fffffff',
+    'log.100000000',
+    'log.ffffffe0',
+    'log.80000000',
+  ];
+  const all = snapshotsIn(names).map((one) => ({ ...one, valid: true }));
+  expect(decidePurge({ snapshots: all, logs: logFilesIn(names), keep: 1 })).toEqual({
+    snapshots: ['snapshot.7fffffff', 'snapshot.fffffff0'],
+    logs: ['log.80000000', 'log.ffffffe0'],
+  });
+});
 
 test('the newest snapshots stay, and the logs from the oldest of them on', () => {
   const decision = decidePurge({ snapshots: snapshots(0, 10, 20, 30), logs: logs(1, 11, 18, 25, 31), keep: 2 });

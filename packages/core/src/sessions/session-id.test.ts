@@ -1,7 +1,7 @@
 import { sameSecret } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { firstSessionId, nextSessionId, apachePassword } from './session-id.ts';
+import { SessionIds, apachePassword, firstSessionId, newSessionId, nextSessionId } from './session-id.ts';
 
 test('the first id holds the server number, then the clock without its top bits', () => {
   expect(firstSessionId(3, 0x12_3456_789a)).toBe(0x0312_3456_789a_0000n);
@@ -13,6 +13,15 @@ test('ids count up and skip the one that marks containers', () => {
   expect(nextSessionId(7n as SessionId)).toBe(8n);
   expect(nextSessionId(((1n << 63n) - 1n) as SessionId)).toBe(-(1n << 63n) + 1n);
   expect(nextSessionId(-1n as SessionId)).toBe(0n);
+});
+
+test.each([false, true])('an id that is in use is skipped when the clock repeats its bits (keyed: %s)', (areKeyed) => {
+  const used = new Map<SessionId, true>();
+  for (const wall of [1_700_000_000_000, 1_700_000_000_000 + 2 ** 40, 2 ** 41 - 1, 2 ** 41]) {
+    const parts = { sessions: used, sessionIds: new SessionIds(3, wall), passwords: { areKeyed }, wall };
+    for (let count = 0; count < 3; count++) used.set(newSessionId(parts), true);
+  }
+  expect([...used.keys()].map((id) => id >> 56n)).toEqual(Array<bigint>(12).fill(3n));
 });
 
 test('the password is what java.util.Random makes of the id', () => {

@@ -59,6 +59,9 @@ export const untakenBytesMin = 16_384;
 /** Flow control window: a thread pauses a client that has this many bytes unhandled by the main thread. */
 export const windowBytes = 131_072;
 
+/** A connection's byte counts start just before they wrap around, so that this is no rare event. */
+export const firstByteCount: number = 2 ** 31 - 200;
+
 const firstCapacity = 16_384;
 const keptCapacity = 1 << 20;
 const longBatchBytes = 4 << 20;

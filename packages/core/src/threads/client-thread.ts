@@ -9,7 +9,7 @@
 import { JuteReader, intAt, records } from '@corral/protocol';
 import type { Link } from '../contract/effects.ts';
 import { Backlogs } from './backlogs.ts';
-import { Outbox, cachedOpcodes, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
+import { Outbox, cachedOpcodes, firstByteCount, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
 import type { Post } from './batches.ts';
 import { ReplyCache, cachedBytesMax } from './reply-cache.ts';
 import type { Versions } from './versions.ts';
@@ -33,8 +33,8 @@ export class Served {
   readonly serial: number;
   readonly link: Link;
   /** Client bytes forwarded to the main thread, and how many of them it has handled; both modulo 2^32. */
-  passed = 0;
-  handled = 0;
+  passed: number = firstByteCount;
+  handled: number = firstByteCount;
   /**
    * Set while the main thread has answered all requests of this connection, so cached replies cannot overtake any. The
    * value is the count of cache invalidations (`Versions.generation`) at that time; a later one voids it.

@@ -3,7 +3,7 @@
 import { JuteWriter } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
 import type { CachedAnswers, Link } from '../contract/effects.ts';
-import { cachedOpcodes, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
+import { cachedOpcodes, firstByteCount, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
 import type { Outbox } from './batches.ts';
 
 /** Callbacks for the socket events of one client connection, which the server passes to its engine. */
@@ -38,8 +38,8 @@ export class ThreadLink implements Link {
   readonly #owner: LinkOwner;
   readonly #events: LinkEvents;
   /** Client bytes handled, and the last count reported to the thread; both modulo 2^32. */
-  #handled = 0;
-  #reported = 0;
+  #handled = firstByteCount;
+  #reported = firstByteCount;
   /** Chunks that arrived while paused. As in a socket, they are delivered on resume, before the end of the stream. */
   readonly #held: Uint8Array[] = [];
   #hasEnded = false;

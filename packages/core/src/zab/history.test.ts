@@ -26,6 +26,16 @@ test('zxids are dense inside an epoch and an epoch starts at one', () => {
   expect(isEpochStart(z(3, 0)) && !isEpochStart(z(3, 1))).toBe(true);
 });
 
+test.each([2 ** 31, 2 ** 32 - 2])('entries are found and cut around counter %i', (counter) => {
+  const history = historyOf(z(1, counter - 2), z(1, counter - 1), z(1, counter), z(1, counter + 1), z(2, 1));
+  expect([z(0, 5), z(1, 1), z(1, counter), z(2, 0), z(2, 1)].map((zxid) => history.indexAfter(zxid))).toEqual([
+    0, 0, 2, 3, 4,
+  ]);
+  expect(planSync(history, z(1, counter - 1), z(2, 1))).toEqual({ kind: 'DIFF', after: z(1, counter - 1) });
+  history.cut(z(1, counter));
+  expect([history.length, history.last]).toEqual([2, z(1, counter)]);
+});
+
 test('a hole or a step back is never appended', () => {
   const history = historyOf(z(1, 0), z(1, 1));
   expect(() => history.append({ zxid: z(1, 3), payload: payload() })).toThrow('must directly follow');

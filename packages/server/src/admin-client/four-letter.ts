@@ -5,6 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import type { ConnectionOptions } from 'node:tls';
 import { systemNames, tlsRefusalIn } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
+import { timerMs } from '../util/timers.ts';
 import { whyNotServing } from './not-serving.ts';
 
 /** An endpoint, with TLS options if it uses TLS. */
@@ -82,7 +83,7 @@ export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutM
     const target = { host, port, lookup: systemNames(process).lookup };
     const socket = tls === undefined ? connect(target) : connectTls({ ...tls, ...target });
     let answer = '';
-    const timer = setTimeout(() => socket.destroy(new TimedOut()), timeoutMs);
+    const timer = setTimeout(() => socket.destroy(new TimedOut()), timerMs(timeoutMs));
     socket.setEncoding('utf8');
     // Use `write`, not `end`: some servers drop a half-closed connection before they respond.
     let isConnected = false;

@@ -7,11 +7,9 @@ import { pipeline } from 'node:stream/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { AdminAnswers, AdminCommandName } from '@corral/protocol';
 import { formatHostPort } from '@corral/protocol';
+import { timerMs } from '../util/timers.ts';
 import { reasonOf } from './four-letter.ts';
 import type { Port } from './four-letter.ts';
-
-/** Longest delay of a Node timer; a longer one would fire immediately. */
-const timerMsMax = 2 ** 31 - 1;
 
 /** A response whose field names are known but whose values are not validated. */
 type Unvalidated<T> = { readonly [Field in keyof T]?: unknown };
@@ -119,7 +117,7 @@ export async function askByWord(
 ): Promise<AdminResult> {
   const at = formatHostPort(endpoint);
   try {
-    const signal = AbortSignal.timeout(Math.min(timeoutMs, timerMsMax));
+    const signal = AbortSignal.timeout(timerMs(timeoutMs));
     const response = await sendCommand(endpoint, command, { ...init, signal }, send);
     return { at, answer: await readAnswer(response), reason: null };
   } catch (error) {

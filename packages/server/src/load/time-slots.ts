@@ -13,7 +13,7 @@ export class TimeSlots<T> {
   }
 
   at(time: number): T {
-    const number = Math.floor(time / this.#slotMs) >>> 0;
+    const number = Math.max(0, Math.floor(time / this.#slotMs));
     const index = number % this.#ring.length;
     const slot = this.#ring[index];
     return (slot?.number === number ? slot : (this.#ring[index] = { number, value: this.#make() })).value;

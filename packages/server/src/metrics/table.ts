@@ -52,8 +52,7 @@ export const gauges = {
     '1 if a data volume has under 20 % and under 20 GiB free, or no space for two snapshots, else 0. Not in Apache.',
   disk_free_bytes: 'Free space on the data volume that is low, or else fuller; -1 if unknown. Not in Apache.',
   disk_used_percent: 'Used share of the volume of disk_free_bytes. Not in Apache.',
-  sequence_used_percent:
-    'Highest sequence counter of any node, in percent of 2^31, where sequential names turn negative. Not in Apache.',
+  sequence_used_percent: 'Highest sequence counter of any node, in percent of 2^31, where it stops. Not in Apache.',
 } as const;
 
 /** Values that exist only in some roles; a server reports those of its present role. */

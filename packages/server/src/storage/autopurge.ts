@@ -4,6 +4,7 @@ import { DiskBudget, asideBytes, planDisk, snapshotBytesOf } from '@corral/core'
 import type { BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
 import type { LiveSettings } from '../config/live.ts';
 import type { Logger } from '../logging/logger.ts';
+import { timerMs } from '../util/timers.ts';
 import { BackupPositions } from './backup-positions.ts';
 import { measureDisk, measureVolumes, volumeStates } from './disk-usage.ts';
 import type { VolumeState } from './disk-usage.ts';
@@ -55,7 +56,7 @@ export class Autopurge {
       time: {
         moment: () => ({ now: performance.now(), wall: Date.now() }),
         at(now, work) {
-          const timer = setTimeout(work, Math.max(0, now - performance.now()));
+          const timer = setTimeout(work, timerMs(now - performance.now()));
           return () => clearTimeout(timer);
         },
       },

@@ -98,7 +98,8 @@ export class ClientThreads implements Sockets {
   readonly #descriptors = new Descriptors();
   readonly #readBuffer = new Uint8Array(readBufferBytes);
   #threads: Thread[] = [];
-  #serial = 0;
+  /** Starts just before it wraps around, so that this is no rare event. */
+  #serial = 2 ** 31 - 3;
 
   constructor(options: ThreadOptions) {
     this.#options = options;

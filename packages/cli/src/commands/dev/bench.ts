@@ -2,6 +2,7 @@
 
 import { createHistogram } from 'node:perf_hooks';
 import type { Command } from 'commander';
+import { systemClock } from '@corral/client';
 import type { Client } from '@corral/client';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
@@ -142,7 +143,7 @@ async function load(plan: Plan, paths: readonly string[], globals: GlobalOptions
   const connection = (): Promise<unknown> =>
     withClient(globals, 'until interrupted', async ({ client }) => {
       // Connecting must not use up the duration. The timer is unreferenced, so that an interrupted run exits at once.
-      if (began === undefined) setTimeout(() => stop.abort(), plan.durationMs).unref();
+      if (began === undefined) systemClock.after(plan.durationMs, () => stop.abort(), 'released');
       began ??= performance.now();
       if (stop.signal.aborted) return;
       await Promise.all(Array.from({ length: plan.inFlight }, () => requestLoop(client)));

@@ -24,7 +24,7 @@ export const isAlike = (a: NodeState, b: NodeState): boolean =>
   isDeepStrictEqual(a.acl, b.acl) && Buffer.compare(a.data ?? noData, b.data ?? noData) === 0;
 
 /** The ACL and the value may follow the create, so an unchanged node of a restore can be an unfinished one. */
-const isUntouched = ({ version, aversion }: NodeState): boolean => version + aversion === 0;
+const isUntouched = ({ version, aversion }: NodeState): boolean => version === 0 && aversion === 0;
 
 export class LostNodes {
   readonly #top: string;

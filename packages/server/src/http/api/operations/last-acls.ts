@@ -37,7 +37,7 @@ export class LastAcls {
     const changes = this.#changes.get(path) ?? [];
     // The ACL version starts again with each new node.
     for (let at = changes.length - 1; at >= 0 && changes[at].zxid >= since; at--)
-      if (changes[at].denies && changes.at(at + 1)?.version !== changes[at].version + 1) return false;
+      if (changes[at].denies && changes.at(at + 1)?.version !== ((changes[at].version + 1) | 0)) return false;
     return since > this.#droppedZxid || undefined;
   }
 

@@ -4,13 +4,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '@corral/api';
 import type { ClientOrigin } from '@corral/core';
-import { errorName, limits, opcodes, ops, records, writeExpectedCzxid, xids } from '@corral/protocol';
+import { errorName, limits, opcodes, ops, records, traceContext, writeExpectedCzxid, xids } from '@corral/protocol';
 import type { JuteReader, JuteWriter, OpName, OpRequest, OpResponse, OpRow } from '@corral/protocol';
 import type { ServerStatus } from '../../../status/server-status.ts';
 import { pauseIfLarge } from '../common/large-buffers.ts';
 import { ChangeLog } from './change-log.ts';
 import { LocalConnection } from './local-connection.ts';
 import type { ConnectionParts } from './local-connection.ts';
+
+/** Xids start again at 1 before they reach those that ask for a trace. */
+export const nextXid = (xid: number): number => (xid % (traceContext.firstXid - 1)) + 1;
 
 export const sessionLimits = {
   timeoutMs: 30_000,
@@ -131,7 +134,7 @@ export class Session {
     write?: (to: JuteWriter) => void,
     weight = 0,
   ): Promise<JuteReader> {
-    const xid = type === opcodes.ping ? xids.ping : (this.#xid = (this.#xid % 0x7fffffff) + 1);
+    const xid = type === opcodes.ping ? xids.ping : (this.#xid = nextXid(this.#xid));
     return connection.exchange((to) => {
       records.requestHeader.write(to, { xid, type });
       write?.(to);
