@@ -7,6 +7,8 @@ export interface ClockOptions {
   /** Thousandths by which this clock runs fast, or slow when negative. */
   readonly driftPermille: number;
   readonly wallOffsetMs: number;
+  /** The first reading of the monotonic clock. @default 0 */
+  readonly uptimeMs?: number;
 }
 
 export const exactClock: ClockOptions = { driftPermille: 0, wallOffsetMs: 0 };
@@ -15,11 +17,13 @@ export const wallEpoch = 1_700_000_000_000;
 
 export class NodeClock {
   readonly #driftPermille: number;
+  readonly #uptimeMs: number;
   #wallOffsetMs: number;
   /** Since simulated time `since`, when it read `counted` ms, the clock runs at `percent` of its normal speed. */
   #pace = { since: 0, counted: 0, percent: 100 };
 
-  constructor({ driftPermille, wallOffsetMs }: ClockOptions = exactClock) {
+  constructor({ driftPermille, wallOffsetMs, uptimeMs = 0 }: ClockOptions = exactClock) {
+    this.#uptimeMs = uptimeMs;
     this.#driftPermille = driftPermille;
     this.#wallOffsetMs = wallOffsetMs;
   }
@@ -27,17 +31,17 @@ export class NodeClock {
   /** Monotonic and wall clock readings at simulated time `time`. */
   moment(time: number): Moment {
     const now = this.mono(time);
-    return { now, wall: wallEpoch + this.#wallOffsetMs + now };
+    return { now, wall: wallEpoch + this.#wallOffsetMs + now - this.#uptimeMs };
   }
 
   mono(time: number): number {
-    return Math.floor((this.#counted(time) * (1000 + this.#driftPermille)) / 1000);
+    return this.#uptimeMs + Math.floor((this.#counted(time) * (1000 + this.#driftPermille)) / 1000);
   }
 
   /** The first simulated time at which the monotonic clock shows at least `mono`. */
   timeOf(mono: number): number {
     const { since, counted, percent } = this.#pace;
-    const wanted = Math.ceil((mono * 1000) / (1000 + this.#driftPermille));
+    const wanted = Math.ceil(((mono - this.#uptimeMs) * 1000) / (1000 + this.#driftPermille));
     return percent === 100 ? since + wanted - counted : since + Math.ceil(((wanted - counted) * 100) / percent);
   }
 

@@ -15,6 +15,7 @@ import type { ServerView } from '../ghost/ghost.ts';
 import { checkKept } from './kept-history.ts';
 import * as proposals from './proposals.ts';
 import { SetAside } from './set-aside.ts';
+import { standaloneStarted } from './standalone.ts';
 import * as state from './state.ts';
 import { WireAuditor } from './wire.ts';
 
@@ -84,10 +85,11 @@ export class Auditor {
     };
   }
 
-  started(sid: number, last: number): void {
+  started(sid: number, last: number, isStandalone = false): void {
     const view = this.ghost.server(sid);
-    Object.assign(view, { isUp: true, round: 0, servesOn: undefined, leads: undefined, applied: 0 });
+    Object.assign(view, { isUp: true, isStandalone, round: 0, servesOn: undefined, leads: undefined, applied: 0 });
     state.checkStart(this.ghost, view, last);
+    if (isStandalone) standaloneStarted(this.ghost, view, last);
     this.#markStart(view);
     this.#look(view);
   }

@@ -339,6 +339,8 @@ export function checkEpochFiles(ghost: Ghost, view: ServerView): void {
   const { acceptedEpoch, currentEpoch, last } = view.history;
   const needed = Math.max(currentEpoch, epochOfZxid(last));
   if (acceptedEpoch >= needed || view.hasLostData || view.isDamaged) return;
+  // A standalone server has no epoch files, and gets them at its first start as a member.
+  if (acceptedEpoch + currentEpoch === 0 && (view.isStandalone === true || last <= ghost.loggedAlone)) return;
   const facts = `server ${view.sid} has acceptedEpoch ${acceptedEpoch}, which is behind currentEpoch ${currentEpoch} or last zxid ${hex(last)}`;
   ghost.fail(5, 'epoch files', facts);
 }

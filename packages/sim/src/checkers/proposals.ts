@@ -8,6 +8,7 @@ import { counterOfZxid, epochOfZxid, hex, isQuorumOf, votersIn } from '../ghost/
 import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 import type { LoggedTxn } from '../ghost/durable-history.ts';
 import { leadsAlone, establish } from './epochs.ts';
+import { standaloneProposed } from './standalone.ts';
 
 /** Checks and records a transaction that a leader sends as a proposal, or that any server logs. */
 export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uint8Array, how: 'sent' | 'logged'): void {
@@ -22,25 +23,9 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
     return;
   }
   const epoch = epochOfZxid(txn.zxid);
-  const attempt = ghost.attempt(epoch, sid) ?? leadsAlone(ghost, sid, epoch);
-  if (attempt === undefined) {
-    ghost.fail(11, 'integrity', `server ${sid} has ${how} ${hex(txn.zxid)}, which no leader has proposed`);
-    return;
-  }
-  const counter = counterOfZxid(txn.zxid);
-  // Until a round trip after the counter limit, followers still forward every request that their clients have queued.
-  const isLate = epochOfZxid(ghost.lastCommitted) === epoch && counterOfZxid(ghost.lastCommitted) >= ghost.counterMax;
-  if (isLate && ++attempt.lateProposals > ghost.counterSlack)
-    ghost.fail(
-      2,
-      'primary counter',
-      `leader ${sid} proposes ${hex(txn.zxid)} past the counter limit instead of starting a new epoch`,
-    );
-  const before = counter === 1 ? attempt.initialLast : txn.zxid - 1;
-  const isNext = counter === 1 || ghost.proposals.get(before)?.leader === sid;
-  if (!isNext)
-    ghost.fail(2, 'primary counter', `server ${sid} proposes ${hex(txn.zxid)} without having proposed ${hex(before)}`);
-  if (!attempt.isEstablished) establish(ghost, attempt);
+  const isStandalone = ghost.server(sid).isStandalone === true;
+  const before = isStandalone ? standaloneProposed(ghost, sid, txn.zxid) : leaderProposed(ghost, sid, txn.zxid, how);
+  if (before === undefined) return;
   const { zxid, hash } = txn;
   const { txn: content } = readTxnPayload(payload, 0, payload.length);
   const config = configIn(content);
@@ -55,6 +40,31 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
   if (config === undefined || isDeposed) return;
   for (const at of ghost.pendingConfigs.keys()) if (epochOfZxid(at) === epoch) checkOneConfig(ghost, sid, at, zxid);
   ghost.pendingConfigs.set(zxid, config);
+}
+
+/** Checks the zxid of a new proposal, and returns that of the one before it. Undefined if the server does not lead. */
+function leaderProposed(ghost: Ghost, sid: number, zxid: number, how: 'sent' | 'logged'): number | undefined {
+  const epoch = epochOfZxid(zxid);
+  const attempt = ghost.attempt(epoch, sid) ?? leadsAlone(ghost, sid, epoch);
+  if (attempt === undefined) {
+    ghost.fail(11, 'integrity', `server ${sid} has ${how} ${hex(zxid)}, which no leader has proposed`);
+    return undefined;
+  }
+  const counter = counterOfZxid(zxid);
+  // Until a round trip after the counter limit, followers still forward every request that their clients have queued.
+  const isLate = epochOfZxid(ghost.lastCommitted) === epoch && counterOfZxid(ghost.lastCommitted) >= ghost.counterMax;
+  if (isLate && ++attempt.lateProposals > ghost.counterSlack)
+    ghost.fail(
+      2,
+      'primary counter',
+      `leader ${sid} proposes ${hex(zxid)} past the counter limit instead of starting a new epoch`,
+    );
+  const before = counter === 1 ? attempt.initialLast : zxid - 1;
+  const isNext = counter === 1 || ghost.proposals.get(before)?.leader === sid;
+  if (!isNext)
+    ghost.fail(2, 'primary counter', `server ${sid} proposes ${hex(zxid)} without having proposed ${hex(before)}`);
+  if (!attempt.isEstablished) establish(ghost, attempt);
+  return before;
 }
 
 function markTxn(ghost: Ghost, txn: Txn): void {

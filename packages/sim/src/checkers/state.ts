@@ -91,8 +91,8 @@ export function checkDurability(ghost: Ghost): void {
   if (last === undefined) return;
   if (ghost.isOnQuorum(last.zxid, last.hash)) return;
   const count = ghost.holders(last.zxid, last.hash);
-  // A standalone server commits in epoch 0, on its own disk, and so does a lone voter in any epoch.
-  if ((epochOfZxid(last.zxid) === 0 || last.zxid === ghost.committedAlone) && count > 0) return;
+  // A standalone server commits on its own disk, and so does a lone voter.
+  if (last.zxid === ghost.committedAlone && count > 0) return;
   ghost.fail(
     16,
     'committed durability',

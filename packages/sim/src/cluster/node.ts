@@ -1,7 +1,7 @@
 // A simulated server across restarts: the disk and the clocks persist, the process is replaced.
 
 import { RecoveryRefused } from '@corral/core';
-import { NodeClock } from '../base/clock.ts';
+import { NodeClock, wallEpoch } from '../base/clock.ts';
 import { CrashSignal, DiskError, SimDisk } from '../disk/disk.ts';
 import type { SimEvent } from '../events.ts';
 import type { Place } from '../network/network.ts';
@@ -41,10 +41,11 @@ export class SimNode implements Place, ProcessOwner {
     this.sid = sid;
     this.disk = new SimDisk(world.random.stream(`disk ${sid}`));
     const random = world.random.stream(`clock ${sid}`);
-    const drift = world.knobs.driftPermille;
+    const { driftPermille: drift, uptimeMs, wallMs } = world.knobs;
     this.clock = new NodeClock({
       driftPermille: random.between(-drift, drift),
-      wallOffsetMs: random.between(-drift, drift),
+      wallOffsetMs: random.between(-drift, drift) + (wallMs > 0 ? wallMs - wallEpoch : 0),
+      uptimeMs,
     });
     this.disk.create(initializeFile);
     this.disk.syncDir(dataDir);
@@ -87,7 +88,7 @@ export class SimNode implements Place, ProcessOwner {
     this.#world.network.serverStarted(this.sid);
     this.state = 'up';
     this.ending = undefined;
-    this.#world.auditor.started(this.sid, last);
+    this.#world.auditor.started(this.sid, last, this.isStandalone);
     process.start();
     return process.isAlive;
   }

@@ -188,8 +188,8 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     return `${node.name} is cut off for ${ms} ms, and rejoins during a slow snapshot`;
   },
   labels: ({ cluster, random }) => {
-    for (const { sid, process } of cluster.nodes.values())
-      if (!cluster.auditor.ghost.apache.has(sid))
+    for (const { sid, process, isStandalone } of cluster.nodes.values())
+      if (!cluster.auditor.ghost.apache.has(sid) && !isStandalone)
         process?.input({ kind: 'sendLabels', data: labelsOf(sid, random.between(1, 300)), to: () => true });
     return 'every server sends the labels of its clients';
   },

@@ -200,6 +200,16 @@ export const marks = [
     'setWatches fires: changed',
     'setWatches fires: children',
   ],
+  // Coverage points for aged starts.
+  'a standalone server uses up its counter',
+  'a standalone server restarts after its counter is used up',
+  'a standalone server grows after its counter is used up',
+  ...[
+    'a version reaches -2147483648',
+    'a version reaches -1',
+    'an ACL version reaches -2147483648',
+    'an ACL version reaches -1',
+  ],
   // Coverage points for the liveness checks at the end of a run.
   'a majority alone is enough',
   'a majority alone is enough while the minority is down',

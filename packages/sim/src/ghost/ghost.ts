@@ -1,8 +1,11 @@
 // Ghost state: the checkers' global view of a run. It is derived from packets, disks and quorum rules, never from the
 // servers' own bookkeeping.
 
-import { counterOf, epochOf } from '@corral/protocol';
+import { writeTxnPayload } from '@corral/core';
+import type { Txn, TxnDigest, TxnHeader } from '@corral/core';
+import { JuteWriter, counterOf, epochOf } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
+import { hashBytes } from '../base/trace.ts';
 import type { DurableHistory } from './durable-history.ts';
 import { winsGroups } from '../knobs/hierarchy.ts';
 import type { Hierarchy } from '../knobs/hierarchy.ts';
@@ -57,6 +60,8 @@ export interface ServerView {
   isVoter: boolean;
   readonly history: DurableHistory;
   isUp: boolean;
+  /** True if the server's last start was without a member list. */
+  isStandalone?: boolean;
   /** Highest epoch that the server has accepted, across restarts. */
   promised: number;
   /** The server lost its disk and has not synchronized since. */
@@ -189,6 +194,19 @@ export class Ghost {
     if (config !== undefined) this.configure(config);
   }
 
+  /** Commits a transaction that no server of this run has proposed, because it came with the files on their disks. */
+  commitGiven(header: TxnHeader, txn: Txn, digest?: TxnDigest): void {
+    const writer = new JuteWriter(64);
+    writeTxnPayload(writer, header, txn, digest);
+    const [{ zxid }, payload] = [header, writer.toBytes()];
+    const hash = hashBytes(payload);
+    this.proposals.set(zxid, { zxid, hash, previous: this.lastCommitted, configVersion: 0, leader: 0, payload });
+    this.sizes.proposed(txn, payload.length);
+    this.commit(zxid, hash);
+  }
+
+  /** The last zxid that was logged outside of any ensemble. */
+  loggedAlone = 0;
   /** Commits that an operator has given up on purpose. */
   readonly rolledBack = new Set<number>();
   /** The last commit of a lone voter to which an operator has added others. */

@@ -1,8 +1,10 @@
 // Simulation parameters (knobs) for optional features. Each is off in most runs, so that it masks no bugs.
 
 import type { Random } from '../base/random.ts';
+import { noAge } from './age.ts';
+import type { Age } from './age.ts';
 
-export interface Features {
+export interface Features extends Age {
   /** Local sessions. 0: off. 1: on, without ephemerals. 2: on, and upgraded to global by their first ephemeral. */
   readonly localSessions: number;
   /** Number of hierarchical quorum groups, filled round-robin with the voters; 0 for a plain majority. */
@@ -40,6 +42,7 @@ export interface Features {
 }
 
 export const noFeatures: Features = {
+  ...noAge,
   localSessions: 0,
   groups: 0,
   weights: 0,

@@ -95,6 +95,9 @@ const most = new Map([
   ...['aclChanges', 'accessRules', 'calm', 'writer', 'newsAsked', 'core', 'idle', 'readOnly', 'xidsRestart'].map(
     (name) => [name, 1] as const,
   ),
+  ['standalone', 1],
+  ['agedAclCut', 1],
+  ['agedCreates', 2 ** 31 - 1],
   ['localSessions', 2],
   ['keeper', 2],
   ['threads', 8],

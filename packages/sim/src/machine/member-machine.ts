@@ -107,7 +107,7 @@ class MemberMachine extends EngineMachine<Member> implements Machine {
 }
 
 /** Adds a node whose sequence counter is nearly exhausted, because no run can afford two billion creates. */
-function addWornNode(state: RestoredState, sequencesLeft: number): void {
+export function addWornNode(state: RestoredState, sequencesLeft: number): void {
   const { tree } = state;
   if (tree.lastZxid > 0 || tree.find(wornPath) >= 0) return;
   const header = { clientId: 0n as SessionId, cxid: 0, zxid: zxidZero, time: 0 };

@@ -119,6 +119,8 @@ function markWrite(ghost: Ghost, model: TreeModel, { session, question }: Asked,
   ghost.mark('a local session writes', !model.sessions.has(session));
   ghost.mark('a TTL node is renewed', txn.kind === 'setData' && (model.at(txn.path)?.ttlMs ?? 0) > 0);
   ghost.mark('a transaction is too long', txn.kind === 'error' && txn.code === errorCodes.BadArguments);
+  if (txn.kind === 'setData') ghost.markIfKnown(`a version reaches ${txn.version}`);
+  if (txn.kind === 'setAcl') ghost.markIfKnown(`an ACL version reaches ${txn.version}`);
   if (txn.kind !== 'create') return;
   ghost.mark('the last sequence number is given', txn.path.endsWith(`${sequenceMax}`));
   ghost.mark('a sequence number wraps', txn.path.endsWith(`${-sequenceMax - 1}`));

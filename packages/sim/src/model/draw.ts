@@ -1,8 +1,10 @@
 // Random requests of model clients. They use few nodes, so that they conflict.
 
+import { isAged } from '../knobs/age.ts';
 import { hasQuota, hasSmallLimits, sequenceMax, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
 import type { Random } from '../base/random.ts';
+import { drawAgedRequests } from './draw-aged.ts';
 import { frameBytes, txnBytes, usagePath, writeOfSize } from './limits.ts';
 import type { KeeperWrite, ModelRequest, Read, Write } from './requests.ts';
 
@@ -12,6 +14,7 @@ export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
   // Runs with reconfigurations disable ACL checks, so they use only open ACLs.
   const mayBePrivate = knobs.reconfigs === 0;
   const draw = (): ModelRequest[] => {
+    if (isAged(knobs) && random.chance(60)) return drawAgedRequests(random, knobs, mayBePrivate);
     if (knobs.keeper > 0 && random.chance(50)) return drawKeeper(random, mayBePrivate);
     if (knobs.ttlMsMax > 0 && random.chance(25)) return drawTtl(random, knobs);
     if (knobs.aclChanges > 0 && mayBePrivate && random.chance(20)) return [drawSetAcl(random)];

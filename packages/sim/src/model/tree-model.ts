@@ -5,6 +5,7 @@
 // server's (`actual`) if it is among them.
 
 import { errorCodes, sequenceSuffix } from '@corral/protocol';
+import { formerUser, isAged, oldPath, privatePath } from '../knobs/age.ts';
 import { noFeatures, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
 import type { Features } from '../knobs/features.ts';
 import { home, quotaRoot, usagePath } from './limits.ts';
@@ -93,6 +94,10 @@ export class TreeModel {
     this.#features = features;
     for (const path of ['/', parentOf(rulesPath), quotaRoot]) this.#put(path, blank);
     if (features.sequencesLeft > 0) this.#put(wornPath, { ...blank, creates: sequenceMax - features.sequencesLeft });
+    if (!isAged(features)) return;
+    const version = features.agedVersion | 0;
+    this.#put(oldPath, { ...blank, version, aclVersion: version, creates: features.agedCreates });
+    this.#put(privatePath, { ...blank, user: formerUser });
   }
 
   /** A node's state after the transaction `zxid`. */
@@ -214,7 +219,7 @@ export class TreeModel {
     if (node === undefined) return { error: errorCodes.NoNode, path };
     if (!mayUse(node, user)) return { error: errorCodes.NoAuth, path };
     if (version !== -1 && version !== node.aclVersion) return { error: errorCodes.BadVersion, path };
-    this.#put(path, { ...node, aclVersion: node.aclVersion + 1, user: isPrivate ? user : undefined });
+    this.#put(path, { ...node, aclVersion: (node.aclVersion + 1) | 0, user: isPrivate ? user : undefined });
     return { error: 0, path };
   }
 
@@ -291,7 +296,7 @@ export class TreeModel {
 
   set(path: string, value: string): void {
     const node = this.at(path)!;
-    this.#put(path, { ...node, value, version: node.version + 1, mzxid: this.#zxid, mtime: this.#time });
+    this.#put(path, { ...node, value, version: (node.version + 1) | 0, mzxid: this.#zxid, mtime: this.#time });
     this.#changed('changed', path, node.user);
   }
 

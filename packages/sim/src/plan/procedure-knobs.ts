@@ -27,7 +27,7 @@ const procedures = [
   { name: 'restoreBackup', percent: 1, needs: { ...plain, reconfigs: 0, joiners: 0 } },
   { name: 'leaveUnattended', percent: 2, needs: { ...three, ...smallLimits, observers: 1 } },
   { name: 'leaveBehind', percent: 1, needs: { ...three, queueBytes: 0, observers: 1 } },
-  { name: 'growOneVoter', percent: 2, needs: { ...three, observers: 0 } },
+  { name: 'growOneVoter', percent: 2, needs: { ...three, observers: 0, agedZxid: 0 } },
   { name: 'loseEpochs', percent: 1, needs: three },
   { name: 'shareVolumes', percent: 1, needs: { ...three, observers: 0, diskBudgetBytes: 1_000_000, snapCount: 8 } },
   { name: 'leakNodes', percent: 1, needs: { ...three, ...usualSizes, localSessions: 0 } },

@@ -10,6 +10,7 @@ import type { Knobs, Perturbation } from '../knobs/knobs.ts';
 import { drawSizes } from '../knobs/sizes.ts';
 import type { Sizes } from '../knobs/sizes.ts';
 import type { Random } from '../base/random.ts';
+import { drawAged } from './aged-runs.ts';
 import { drawProcedure, needsOf } from './procedure-knobs.ts';
 
 /** Length of a run. `small`: 100 to 1,200 events. `long`: up to 200,000 events. */
@@ -26,6 +27,8 @@ export interface RunKnobs extends Knobs {
   readonly drill: number;
   /** The operator's procedure to run first, as numbered in the simulator's README; 0: none. */
   readonly procedure: number;
+  /** If 1, the only server runs without a member list. Ignored with knobs that need an ensemble. */
+  readonly standalone: number;
   /** Number of simple clients, which send one request at a time. */
   readonly clients: number;
   /** Number of model clients, which pipeline requests, use watches and ACLs, and are checked against a tree model. */
@@ -55,6 +58,7 @@ export const plainRunKnobs: RunKnobs = {
   calm: 1,
   drill: 0,
   procedure: 0,
+  standalone: 0,
   clients: 1,
   visitors: 0,
   writer: 0,
@@ -70,6 +74,13 @@ export const plainRunKnobs: RunKnobs = {
 const sizes = [...Array<number>(66).fill(3), 5, 5, 5, 5, 5, 5, 5, 1, 1, 2, 2, 4, 4, 4, 6, 7];
 
 export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
+  const [knobs, age] = [drawNewKnobs(random, tier), drawAged(random.stream('old start'))];
+  if (age === undefined) return knobs;
+  const aged = { ...knobs, ...age };
+  return aged.procedure > 0 ? withProcedure(aged, aged.procedure, tier) : aged;
+}
+
+function drawNewKnobs(random: Random, tier: Tier): RunKnobs {
   const sometimes = (percent: number): number => (random.chance(percent) ? 1 : 0);
   const voters = random.pick(sizes);
   const reconfigs = random.chance(20) ? random.between(1, 4) : 0;
@@ -99,6 +110,7 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
     crashServer: 0,
     crashAt: 0,
     procedure: 0,
+    standalone: 0,
     ...mixed,
     ...drawDrill(random.stream('drill'), mixed.apache > 0, tier === 'small'),
   };

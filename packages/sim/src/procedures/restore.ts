@@ -1,10 +1,9 @@
 // Restores all members to an earlier state, or their votes after the loss of an epoch file.
 
-import { PlainFiles, newestLogFiles, recover, snapshotFileName, snapshotOf, writeTxnPayload } from '@corral/core';
+import { PlainFiles, newestLogFiles, recover, snapshotFileName, snapshotOf } from '@corral/core';
 import { JuteWriter, epochOf, zxidOf } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { dataDir, historyDirs } from '../base/addresses.ts';
-import { hashBytes } from '../base/trace.ts';
 import type { SimDisk } from '../disk/disk.ts';
 import type { Operator } from './operator.ts';
 
@@ -59,12 +58,7 @@ export function restoreBackup(operator: Operator): void {
     zxid = zxidOf(epochOf(lastZxid) + epochMargin, index + 1);
     const [header, txn] = [{ clientId, cxid: 0, zxid, time: 0 }, { kind: 'closeSession', paths: [] } as const];
     state.apply(header, txn);
-    const writer = new JuteWriter(64);
-    writeTxnPayload(writer, header, txn, undefined);
-    const payload = writer.toBytes();
-    const hash = hashBytes(payload);
-    ghost.proposals.set(zxid, { zxid, hash, previous: ghost.lastCommitted, configVersion: 0, leader: 0, payload });
-    ghost.commit(zxid, hash);
+    ghost.commitGiven(header, txn);
   }
   const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true }, 'file', zxid);
   const snapshot = new JuteWriter(1024);

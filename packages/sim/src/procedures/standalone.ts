@@ -2,9 +2,11 @@
 
 import { PlainFiles, RecoveryRefused, recover } from '@corral/core';
 import { dataDir } from '../base/addresses.ts';
+import { startAged } from '../cluster/aged-start.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimNode } from '../cluster/node.ts';
-import { hex } from '../ghost/ghost.ts';
+import { epochOfZxid, hex } from '../ghost/ghost.ts';
+import { isAged } from '../knobs/age.ts';
 import type { Operator } from './operator.ts';
 import { hangAlone } from './unattended.ts';
 
@@ -12,7 +14,9 @@ export function growStandalone(operator: Operator): void {
   const { cluster, random, servers } = operator;
   const [old, ...added] = random.shuffle(servers);
   runStandalone(operator, old);
-  if (random.chance(25)) return joinLate(operator, old, added);
+  const hasOwnEpoch = epochOfZxid(cluster.auditor.ghost.lastCommitted) > 0;
+  // The checkers identify a transaction by its zxid, so a second ensemble must not use that epoch again.
+  if (random.chance(25) && !hasOwnEpoch) return joinLate(operator, old, added);
   for (const node of added) operator.provision(node);
   const isBlocked = random.chance(40);
   if (isBlocked) cluster.network.block(old.sid, random.pick(['quorum', 'quorum', 'election']));
@@ -21,6 +25,7 @@ export function growStandalone(operator: Operator): void {
   if (isBlocked) cluster.run(random.below(4 * cluster.knobs.initLimitMs));
   operator.disturb();
   operator.expectService('growing a standalone server');
+  cluster.auditor.ghost.mark('a standalone server grows after its counter is used up', hasOwnEpoch);
   operator.write(1);
 }
 
@@ -31,11 +36,18 @@ function runStandalone(operator: Operator, node: SimNode): void {
   operator.servers = [node];
   ghost.setVoters([node.sid]);
   node.isStandalone = true;
+  if (isAged(cluster.knobs)) {
+    startAged(cluster, [node]);
+    node.start();
+    operator.startWriting(6);
+    operator.disturb();
+  }
   operator.write(8);
   if (operator.random.chance(20)) hangAlone(operator, node);
   operator.stopAll();
   node.isStandalone = false;
   operator.servers = servers;
+  ghost.committedAlone = ghost.lastCommitted;
   ghost.setVoters(servers.map(({ sid }) => sid));
 }
 

@@ -1,6 +1,7 @@
 // A small-scope random run: a small ensemble, a few writes and faults, and a few hundred events in random order. Then
 // all faults are healed, and the ensemble must converge without data loss.
 
+import { startAged } from '../cluster/aged-start.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { checkQuorumServes } from './liveness.ts';
 import { Workload } from './workload.ts';
@@ -11,6 +12,8 @@ import type { MachineKind } from '../machine/machine.ts';
 import type { Mark } from '../ghost/coverage-points.ts';
 import { Monitors } from './monitors.ts';
 import type { SimNode } from '../cluster/node.ts';
+import { isAged } from '../knobs/age.ts';
+import { isStandalone } from '../plan/aged-runs.ts';
 import { Agenda, drawPlan, isFault } from '../plan/plan.ts';
 import type { Due, FaultKind } from '../plan/plan.ts';
 import { procedureOf } from '../plan/procedure-knobs.ts';
@@ -102,12 +105,21 @@ class RandomRun {
     const plan = drawPlan(random.stream('plan'), this.#knobs);
     this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));
     this.#monitors = new Monitors(this.#cluster);
-    drills.run(this.#cluster);
     const procedure = procedureOf(this.#knobs);
+    // That procedure begins with only one server.
+    if (procedure !== 'growStandalone') this.#prepareDisks();
+    drills.run(this.#cluster);
     if (procedure !== undefined)
       drills.quickly(() => runProcedure(procedure, this.#cluster, random.stream('operator')));
     this.#workload = new Workload(this.#cluster, this.#knobs, random.stream('crowd'));
     this.#markEnsemble();
+  }
+
+  #prepareDisks(): void {
+    const cluster = this.#cluster;
+    const members = [...cluster.config.members.keys()].map((sid) => cluster.node(sid));
+    if (isAged(this.#knobs)) startAged(cluster, members);
+    if (isStandalone(this.#knobs)) members[0].isStandalone = true;
   }
 
   #markEnsemble(): void {
