@@ -30,7 +30,7 @@ const procedures = [
   { name: 'growOneVoter', percent: 2, needs: { ...three, observers: 0, agedZxid: 0 } },
   { name: 'loseEpochs', percent: 1, needs: three },
   { name: 'shareVolumes', percent: 1, needs: { ...three, observers: 0, diskBudgetBytes: 1_000_000, snapCount: 8 } },
-  { name: 'leakNodes', percent: 1, needs: { ...three, ...usualSizes, localSessions: 0 } },
+  { name: 'leakNodes', percent: 1, needs: { ...three, ...usualSizes, localSessions: 0, agedZxid: 0 } },
   { name: 'failLeaders', percent: 2, needs: { ...three, observers: 0, commitLogCount: 3 } },
   { name: 'reuseEpoch', percent: 1, needs: { ...three, observers: 0, commitLogCount: 3 } },
 ] as const;
