@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
 import { startAdminServer, startMetricsServer } from '../../../../packages/server/src/http/admin/admin-server.ts';
+import { until } from '../../../harness/wait.ts';
 
 const opened: { close(): unknown }[] = [];
 afterEach(async () => {
@@ -26,8 +27,9 @@ describe('a real listener', () => {
     );
   });
 
-  it('answers a probe while all connections are held by incomplete requests', async () => {
-    const server = await startAdminServer(fakeStatus(['--admin-port', '0']));
+  it('answers a probe while all connections are held by incomplete requests, and logs why it closes them', async () => {
+    const warn = vi.fn();
+    const server = await startAdminServer(fakeStatus(['--admin-port', '0']), { warn });
     if (server === undefined) throw new Error('the admin server is on by default');
     opened.push(server);
     const slow = Array.from({ length: 128 }, () => {
@@ -39,6 +41,9 @@ describe('a real listener', () => {
     await Promise.all(slow.map((socket) => once(socket, 'connect')));
     for (const path of ['/livez', '/readyz', '/metrics'])
       expect(await raw(server.url, `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`)).toMatch(/^HTTP\/1.1 200 /);
+    const reasons = (): unknown[] => warn.mock.calls.map(([{ reason }]) => reason);
+    await until(() => reasons().length === 2);
+    expect(reasons()).toEqual(['more than 128 connections are open', expect.stringContaining('over 5000 ms')]);
     for (const socket of slow) socket.destroy();
   });
 

@@ -212,7 +212,7 @@ export async function buildApp(
       connectionsCheckingInterval: limits.checkMs,
     },
   });
-  limitConnections(app.server, limits.connectionsMax);
+  limitConnections(app.server, limits.connectionsMax, options.warn);
   checkRequests(app, hosts, commandUrl, options.warn);
   app.removeAllContentTypeParsers();
   // Pass the body of a restore on as a stream, which exempts it from the body size limit.

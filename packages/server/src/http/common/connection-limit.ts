@@ -2,12 +2,17 @@
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { RepeatedNotes } from '@corral/core';
+import type { Logger } from '../../logging/logger.ts';
 
 /** Maximum pipelined requests per connection. Node keeps reading them, so they could fill memory behind a stream. */
 export const pipelinedMax = 100;
 
-/** Above `max` connections, closes the oldest idle one, or else the oldest. */
-export function limitConnections(server: Server, max: number): void {
+/** Above `max` connections, closes the oldest idle one, or else the oldest. Logs every close at a limit. */
+export function limitConnections(server: Server, max: number, warn: Logger['warn'] | undefined): void {
+  const notes = new RepeatedNotes((_, message, fields) => warn?.(fields, message));
+  const report = ({ remoteAddress: address = '' }: Socket, reason: string): void =>
+    notes.write(performance.now(), `${address} ${reason}`, 'warn', 'HTTP connection closed', { address, reason });
   const open = new Set<Socket>();
   /** The number of requests without a complete answer. */
   const unanswered = new WeakMap<Socket, number>();
@@ -17,11 +22,23 @@ export function limitConnections(server: Server, max: number): void {
     socket.once('close', () => open.delete(socket));
     if (open.size <= max) return;
     const idle = [...open].find((candidate) => candidate !== socket && countOf(candidate) === 0);
-    (idle ?? [...open][0])?.destroy();
+    const oldest = idle ?? [...open][0];
+    report(oldest, `more than ${max} connections are open`);
+    oldest.destroy();
   });
   server.on('request', ({ socket }: IncomingMessage, response: ServerResponse) => {
     unanswered.set(socket, countOf(socket) + 1);
     response.once('close', () => unanswered.set(socket, countOf(socket) - 1));
-    if (countOf(socket) > pipelinedMax) socket.destroy();
+    if (countOf(socket) <= pipelinedMax || socket.destroyed) return;
+    report(socket, `more than ${pipelinedMax} requests are pipelined`);
+    socket.destroy();
+  });
+  // The framework's listener closes the socket, so this one comes first.
+  server.prependListener('clientError', ({ code }: NodeJS.ErrnoException, socket: Socket) => {
+    if (code !== 'ERR_HTTP_REQUEST_TIMEOUT' || socket.bytesRead === 0) return;
+    report(
+      socket,
+      `the headers took over ${server.headersTimeout} ms, or the request over ${server.requestTimeout} ms`,
+    );
   });
 }
