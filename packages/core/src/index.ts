@@ -79,6 +79,7 @@ export type {
   PeerAddress,
   PeerLink,
   PeerPort,
+  SizeLimit,
   SnapshotSource,
 } from './contract/effects.ts';
 export type { ReplicaOptions, Tuning } from './contract/options.ts';

@@ -191,6 +191,11 @@ export const operations: Readonly<Record<string, readonly Form[]>> = {
   ],
   multiRead: [
     { what: 'a megabyte 5,000 times', run: ({ a }) => a.multiRead(5000, op.getData, '/megabyte') },
+    {
+      what: 'a megabyte 67 times, the most that is answered',
+      run: ({ a }) => a.multiRead(67, op.getData, '/megabyte'),
+    },
+    { what: 'children of a node with 100,000, 60 times', run: ({ a }) => a.multiRead(60, op.getChildren, '/flat') },
     { what: '25,000 small parts', run: ({ a }) => a.multiRead(25_000, op.getData, '/mine') },
     {
       what: 'children of a node with 100,000, 1,000 times',

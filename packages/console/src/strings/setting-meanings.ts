@@ -63,6 +63,8 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
     '所有未接收完的请求的总字节数上限；超出时断开占用最多的地址中发送最慢的连接。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   clientOutputBytesMax:
     '客户端尚未读取的响应和事件的总字节数上限；超出时断开积压最多的客户端。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
+  'multiRead.maxResponseBytes':
+    '一次 multiRead 最多返回的数据和子节点名的字节数，超出时返回 BadArguments。0 表示不限。默认值至少是 jute.maxbuffer 的四倍。',
   watchBytesMax:
     '单个连接的监听内存上限，每个监听按 100 字节加路径长度计算；超出时返回 BadArguments。0 表示不限。Apache 没有此项。内存受限时默认值会降低，见容量规划。',
   watchTotalBytesMax: '所有连接的监听内存上限。内存受限时默认值会降低，见容量规划。',

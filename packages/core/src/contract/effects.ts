@@ -148,6 +148,12 @@ export type Limit = 'handshakes' | 'failures' | 'budget' | 'wait' | 'largeReques
 
 export type WatchLimit = 'watchBytesMax' | 'watchTotalBytesMax';
 
+/** The memory of watches, beside the limit that it has reached. */
+export type WatchUsage = { readonly setting: WatchLimit; readonly bytes: number; readonly bytesMax: number };
+
+/** The limits on the size of a request's result. */
+export type SizeLimit = 'multiRead' | 'reply' | 'transaction';
+
 export type Note =
   | { readonly kind: 'sessionExpired'; readonly session: SessionId }
   | { readonly kind: 'sessionMoved'; readonly session: SessionId; readonly address: string }
@@ -158,7 +164,15 @@ export type Note =
       readonly reason?: string | undefined;
     }
   | { readonly kind: 'throttled'; readonly limit: Limit; readonly address: string }
-  | { readonly kind: 'watchRefused'; readonly address: string; readonly setting: WatchLimit; readonly bytesMax: number }
+  | ({ readonly kind: 'watchRefused'; readonly address: string } & WatchUsage)
+  | {
+      readonly kind: 'tooLarge';
+      readonly limit: SizeLimit;
+      readonly session: SessionId;
+      readonly address?: string;
+      /** The size and the limit, in words. */
+      readonly excess: string;
+    }
   | { readonly kind: 'softQuotaExceeded'; readonly path: string }
   | { readonly kind: 'multiReadTooLarge'; readonly address: string; readonly reason: string }
   | EnsembleNote;
@@ -228,7 +242,7 @@ export type Input =
   /** A client's send backlog has emptied. If `hadToWait`, the client has read from its socket, so it is alive. */
   | (Moment & { readonly kind: 'drained'; readonly connection: number; readonly hadToWait?: boolean })
   | (Moment & { readonly kind: 'answered'; readonly connection: number; readonly answers: CachedAnswers })
-  /** `wasCutOff`: a client thread closed the connection for holding too much memory. */
+  /** `wasCutOff`: the host closed the connection for holding too much memory. */
   | (Moment & { readonly kind: 'closed'; readonly connection: number; readonly wasCutOff?: boolean })
   /** The result of verifying a SASL token asynchronously (see `SaslAcceptor.defer`). */
   | (Moment & { readonly kind: 'saslAnswered'; readonly request: DeferredToken; readonly step: DeferredSaslStep })

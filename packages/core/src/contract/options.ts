@@ -68,6 +68,8 @@ export interface ReplicaOptions extends ThresholdOptions {
   /** Limit in bytes for incomplete requests and unread answers of all clients together; 0 means no limit. */
   readonly inputTotalBytesMax?: number;
   readonly outputTotalBytesMax?: number;
+  /** multiRead.maxResponseBytes; 0 or absent means no limit. */
+  readonly multiReadBytesMax?: number;
   /** Limits in bytes of memory for the watches of one connection, and of all; 0 means no limit. */
   readonly watchBytesMax?: number;
   readonly watchTotalBytesMax?: number;
@@ -112,6 +114,7 @@ export type Tuning = Pick<
   | 'outstandingMax'
   | 'inputTotalBytesMax'
   | 'outputTotalBytesMax'
+  | 'multiReadBytesMax'
   | 'watchBytesMax'
   | 'watchTotalBytesMax'
   | 'treeBytesMax'

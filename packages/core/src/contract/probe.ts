@@ -91,7 +91,8 @@ export type ClientRefusal =
   | 'unimplemented'
   | 'keeperHandshake'
   | 'keeperOperation'
-  | 'memory';
+  | 'memory'
+  | 'backlog';
 
 export type RefusalFacts = Readonly<Record<string, string | number>>;
 

@@ -12,8 +12,10 @@ const unitBytesMax = 3;
 
 export function fitsInto(bytesMax: number, txn: Txn): boolean {
   // Try a cheap upper bound first. Only transactions near the limit need their exact UTF-8 length.
-  return sizeOf(txn, atMost) <= bytesMax || sizeOf(txn, exactly) <= bytesMax;
+  return sizeOf(txn, atMost) <= bytesMax || txnBytes(txn) <= bytesMax;
 }
+
+export const txnBytes = (txn: Txn): number => sizeOf(txn, exactly);
 
 type TextSize = (text: string | null) => number;
 

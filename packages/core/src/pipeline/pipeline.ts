@@ -25,6 +25,7 @@ import { Connections } from './clients/connections.ts';
 import type { Context } from './context/context.ts';
 import { SessionOwners } from './connection/session-owners.ts';
 import { LearnerSide } from './writes/learner-side.ts';
+import { LongReplies } from './connection/long-replies.ts';
 import { ClientMemory } from './connection/memory-budget.ts';
 import { WatchNotifier } from './writes/notify.ts';
 import type { Ordering } from './context/ordering.ts';
@@ -131,6 +132,7 @@ export class Pipeline implements Next {
       stalled: new Set(),
       stats: before?.stats ?? new ReplicaStats(),
       memory: new ClientMemory(options),
+      longReplies: new LongReplies(state.tree, work, (connection) => this.connections.markDirty(connection)),
       work,
       throttle: before?.throttle ?? new Throttle(options.throttle),
       throttled: ({ address }, limit) => {

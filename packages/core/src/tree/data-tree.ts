@@ -30,6 +30,17 @@ export interface ChangeGuard {
   next: ChangeGuard | undefined;
 }
 
+export function addGuard(tree: DataTree, guard: ChangeGuard): void {
+  guard.next = tree.guard;
+  tree.guard = guard;
+}
+
+export function removeGuard(tree: DataTree, guard: ChangeGuard): void {
+  if (tree.guard === guard) tree.guard = guard.next;
+  for (let other = tree.guard; other !== undefined; other = other.next)
+    if (other.next === guard) other.next = guard.next;
+}
+
 const emptyBytes = new Uint8Array(0);
 const systemPrefix = encodeText(`${systemPaths.zookeeper}/`);
 const warmedTogether = 64;

@@ -4,6 +4,7 @@
 
 import { invariant } from '../base/invariant.ts';
 import { SnapshotNode } from '../log/snapshot-node.ts';
+import { addGuard, removeGuard } from './data-tree.ts';
 import type { ChangeGuard, DataTree } from './data-tree.ts';
 
 export class FrozenTree implements ChangeGuard {
@@ -22,11 +23,10 @@ export class FrozenTree implements ChangeGuard {
   /** Freezes the tree; `emit` gets each node once, valid only during the call. */
   constructor(tree: DataTree, emit: (node: SnapshotNode) => void) {
     this.#tree = tree;
-    this.next = tree.guard;
     this.#emit = emit;
     this.#done = new Uint8Array(tree.indexEnd);
     this.#left = tree.count;
-    tree.guard = this;
+    addGuard(tree, this);
   }
 
   beforeChange(node: number): void {
@@ -57,12 +57,7 @@ export class FrozenTree implements ChangeGuard {
   /** Stops tracking changes of the tree. */
   thaw(): void {
     this.#node = new SnapshotNode(); // the last node would keep its chunks in memory
-    if (this.#tree.guard === this) {
-      this.#tree.guard = this.next;
-      return;
-    }
-    for (let guard = this.#tree.guard; guard !== undefined; guard = guard.next)
-      if (guard.next === this) guard.next = this.next;
+    removeGuard(this.#tree, this);
   }
 
   #write(node: number): void {

@@ -263,11 +263,10 @@ export abstract class ReadView {
     to.setLongNumber(at + 60, longs[l + long.pzxid]);
   }
 
-  /** Writes a node's data as a Jute buffer. */
-  writeData(node: number, to: JuteWriter): void {
-    const length = this.dataLength(node);
-    to.int(length);
-    if (length > 0) this.nodes.slab.write(this.#dataAddress(node), 0, length, to);
+  /** Writes a node's data as a Jute buffer, or its bytes [from, end). The length precedes the first of them. */
+  writeData(node: number, to: JuteWriter, from = 0, end: number = this.dataLength(node)): void {
+    if (from === 0) to.int(this.dataLength(node));
+    if (end > from) this.nodes.slab.write(this.#dataAddress(node), from, end, to);
   }
 
   /** The path as a text field, without its first `from` bytes. */

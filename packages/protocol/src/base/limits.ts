@@ -17,6 +17,8 @@ export const limits = {
   /** Limits on the auth identities of one connection, because each request that a learner forwards carries them all. */
   identitiesMax: 1000,
   identityBytesMax: 256 << 10,
+  /** A client with more unread bytes than this is disconnected. */
+  unreadBytesMax: 64 << 20,
   /** Size of the nodes in an import over HTTP, as JSON. */
   importBytesMax: 8_000_000,
   /** Longest TTL of a znode in milliseconds (40 bits). */

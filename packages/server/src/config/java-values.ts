@@ -42,6 +42,8 @@ export function javaSpelling(name: SettingName, text: string): string {
   const { key, kind, fallback } = row;
   if (name === 'adminCommandUrl' && /\w/.test(text)) return `/${text.replace(/^\/+|\/+$/g, '')}`;
   if (kind.parse(text) !== undefined || ownKey.test(key)) return text;
+  // A Java long beyond our integers, such as Long.MAX_VALUE, is no limit.
+  if (name === 'multiReadBytesMax' && /^[+-]?[1-9]\d{15,18}$/.test(text)) return '0';
   if (kind.name === 'address' && text === '') return '127.0.0.1';
   if (kind.name === 'port' || name === 'electionAlg') return text.replace(/^\+?0*(?=\d+$)/, '');
   if (/^(minSessionTimeout|initLimit|syncLimit)$/.test(key) && /^-\d+$/.test(text)) return '0';

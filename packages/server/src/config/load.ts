@@ -4,7 +4,6 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { resolve } from 'node:path';
 import type { HostPort, Member } from '@corral/protocol';
 import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
@@ -27,10 +26,11 @@ import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { Membership } from './members.ts';
 import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
 import { takeAuditTimeZone } from './audit-file.ts';
-import { memoryLimits, memorySettings, treeCapacity } from './memory-limits.ts';
+import { deriveTimeouts, deriveValues } from './derived-values.ts';
+import { treeCapacity } from './memory-limits.ts';
 import { checkLostProtections, lessSafe, reasonToIgnore, removeOrCorrect } from './protections.ts';
 import type { Setting } from './setting.ts';
-import { derived, settings } from './settings.ts';
+import { settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
 import { fallbackOf } from './format-value.ts';
 import { collect, rows } from './sources.ts';
@@ -296,27 +296,6 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
   // The cast is safe: the settings table ties each parser to the type of its value at compile time.
   (draft.values as Record<SettingName, unknown>)[name] = value;
   draft.sources[name] = entry.where;
-}
-
-/** Fills in settings derived from other settings, and defaults that differ with and without a configuration file. */
-function deriveValues(draft: Draft, collected: Collected, { cwd, memory }: Pick<LoadInput, 'cwd' | 'memory'>): void {
-  const { values, sources } = draft;
-  const limits = memoryLimits(values.juteMaxBuffer, memory);
-  for (const name of memorySettings) if (sources[name] === 'default') values[name] = limits[name];
-  deriveTimeouts(values);
-  if (values.juteMaxBufferExtra === derived) values.juteMaxBufferExtra = Math.max(1024, values.juteMaxBuffer);
-  if (collected.configFile !== undefined && sources.dataDir === 'default') {
-    draft.problems.push(`${collected.configFile}: dataDir: required`);
-  }
-  // As in ZooKeeper 3.10, -1 disables the HTTP metrics port.
-  if (values.metricsHttpsPort !== undefined && sources.metricsPort === 'default') values.metricsPort = -1;
-  values.dataDir = resolve(cwd, values.dataDir);
-  values.dataLogDir = values.dataLogDir === '' ? values.dataDir : resolve(cwd, values.dataLogDir);
-}
-
-function deriveTimeouts(values: Values): void {
-  if (values.minSessionTimeoutMs === derived) values.minSessionTimeoutMs = 2 * values.tickTimeMs;
-  if (values.maxSessionTimeoutMs === derived) values.maxSessionTimeoutMs = 20 * values.tickTimeMs;
 }
 
 const mayNameMembers = ({ entries }: Collected): boolean =>

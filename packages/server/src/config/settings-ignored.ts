@@ -112,11 +112,7 @@ export const ignoredKeys: readonly IgnoredKey[] = [
     `disableAutoWatchReset request.timeout client.secure sasl.client sasl.client.* sasl.clientconfig
      server.realm server.principal ssl.client.enable shuffleDnsResponse hostProvider.*`,
   ),
-  ...group(
-    'property',
-    'Corral has its own limit on the size of replies',
-    'multiRead.maxOps multiRead.maxResponseBytes',
-  ),
+  ...group('property', 'Corral limits only the size of a multiRead', 'multiRead.maxOps'),
   ...group('property', 'not one of the Kerberos settings that Corral reads', 'kerberos.*'),
   ...group('property', 'Corral runs the kinit on the PATH', 'kinit'),
   ...group('property', 'Corral checks every Kerberos keytab at startup', 'requireKerberosConfig'),

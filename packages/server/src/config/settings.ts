@@ -245,6 +245,15 @@ const limits = {
         scalesWithMemory,
     ),
   ),
+  multiReadBytesMax: hot(
+    property(
+      'multiRead.maxResponseBytes',
+      integer({ ...none, max: Number.MAX_SAFE_INTEGER, unit: 'bytes' }),
+      64 << 20,
+      'Data and child names that one multiRead may return; above it, the request fails with BadArguments. ' +
+        '0 is no limit. The default is at least four times jute.maxbuffer.',
+    ),
+  ),
   watchBytesMax: hot(
     property(
       'watchBytesMax',

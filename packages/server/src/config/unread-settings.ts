@@ -28,6 +28,9 @@ interface Difference {
 /** Without these, a restored demand for a login would lock every client out. */
 const loginSettings: readonly SettingName[] = ['jaasFile', 'saslSection', 'usersFile', 'enforceAuthSchemes'];
 
+/** Earlier releases started without these, so they only complete the advice of another refusal. */
+const onceIgnored: readonly SettingName[] = ['isIpv4Only', 'multiReadBytesMax'];
+
 export function checkUnreadSettings(draft: Draft, collected: Collected, { listDir, env }: LoadInput): void {
   const differences = collected.unread.flatMap((entry) => differenceOf(entry, draft, collected) ?? []);
   const lost = differences.filter(({ name, entry }) => isLost(draft, name, entry.value));
@@ -46,8 +49,7 @@ export function checkUnreadSettings(draft: Draft, collected: Collected, { listDi
     if (lost.includes(difference)) return true;
     return entry.isShared !== true && (isTakeover(entry) || (lost.length > 0 && loginSettings.includes(name)));
   });
-  // Earlier releases started without preferIPv4Stack, so it only completes the advice of another refusal.
-  const isRefused = problems.length > 0 || needed.some(({ name }) => name !== 'isIpv4Only');
+  const isRefused = problems.length > 0 || needed.some(({ name }) => !onceIgnored.includes(name));
   for (const difference of differences) {
     const { entry, name, key, used } = difference;
     const effect = used === undefined ? `sets ${key}` : `gives ${key} another value than ${used.where}`;

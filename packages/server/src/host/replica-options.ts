@@ -116,6 +116,7 @@ export function tuningOf(config: Config): Tuning {
     outstandingMax: config.globalOutstandingLimit,
     inputTotalBytesMax: config.clientInputBytesMax,
     outputTotalBytesMax: config.clientOutputBytesMax,
+    multiReadBytesMax: config.multiReadBytesMax,
     watchBytesMax: config.watchBytesMax,
     watchTotalBytesMax: config.watchTotalBytesMax,
     treeBytesMax: config.treeBytesMax,

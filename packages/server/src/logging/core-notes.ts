@@ -1,7 +1,7 @@
 // Turns the diagnostic events ("notes") of the replication core into log lines.
 
 import { RepeatedNotes } from '@corral/core';
-import type { Limit, Note } from '@corral/core';
+import type { Limit, Note, SizeLimit } from '@corral/core';
 import { formatSessionId } from '@corral/protocol';
 import type { Logger } from './logger.ts';
 
@@ -11,6 +11,12 @@ const limitTexts: Readonly<Record<Limit, string>> = {
   budget: 'a request was refused: its client has used up budget.perAddress or budget.perIdentity',
   wait: 'a request was refused: it waited longer than throttled_op_wait_time',
   largeRequests: 'a client was disconnected: its request would exceed largeRequestMaxBytes',
+};
+
+const sizeTexts: Readonly<Record<SizeLimit, string>> = {
+  multiRead: 'a multiRead was refused with BadArguments',
+  reply: 'a read was refused with MarshallingError',
+  transaction: 'a write was refused with BadArguments',
 };
 
 /** Logs failed handshakes, rate-limited per address because any remote host can cause them. */
@@ -30,7 +36,7 @@ export function handshakeReporter(logger: Logger, port: string): (address: strin
 export function reporterOf(logger: Logger): (note: Note) => void {
   const repeated = (): RepeatedNotes => new RepeatedNotes((level, message, facts) => logger[level](facts, message));
   // Rate-limit the warnings that clients can trigger at will, per kind, so that one kind cannot suppress another.
-  const [refusals, exceeded, throttled] = [repeated(), repeated(), repeated()];
+  const [refusals, exceeded, throttled, oversized] = [repeated(), repeated(), repeated(), repeated()];
   return (note) => {
     switch (note.kind) {
       case 'sessionExpired':
@@ -55,9 +61,20 @@ export function reporterOf(logger: Logger): (note: Note) => void {
           address: note.address,
         });
       case 'watchRefused': {
-        const { address, setting, bytesMax } = note;
+        const { address, setting, bytes, bytesMax } = note;
         const message = `a watch was refused with BadArguments: watches have reached ${setting}, ${bytesMax} bytes`;
-        return throttled.write(performance.now(), `${setting} ${address}`, 'warn', message, { address });
+        return throttled.write(performance.now(), `${setting} ${address}`, 'warn', message, { address, bytes });
+      }
+      case 'tooLarge': {
+        const { limit, address, excess } = note;
+        const facts = { session: formatSessionId(note.session), ...(address !== undefined && { address }) };
+        return oversized.write(
+          performance.now(),
+          `${limit} ${address}`,
+          'warn',
+          `${sizeTexts[limit]}: ${excess}`,
+          facts,
+        );
       }
       case 'multiReadTooLarge': {
         const message = `a multiRead was refused: ${note.reason}; in ClickHouse, lower max_block_size`;

@@ -2,6 +2,7 @@
 
 import { RepeatedNotes } from '@corral/core';
 import type { ClientRefusal, Probe } from '@corral/core';
+import { limits } from '@corral/protocol';
 import type { Logger } from './logger.ts';
 
 /** Log level and text for each reason to refuse a client. Reasons that occur in a healthy ensemble log as info. */
@@ -33,6 +34,10 @@ const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn',
   ],
   watches: ['warn', 'the watches of the reconnecting client exceed twice watchBytesMax or watchTotalBytesMax'],
   memory: ['warn', 'the unread replies or incomplete requests of the client use too much memory'],
+  backlog: [
+    'warn',
+    `the unread replies of the client exceed ${limits.unreadBytesMax} bytes, or its thread's share of clientOutputBytesMax`,
+  ],
 };
 
 export function refusalProbe(logger: Logger, requestBytesMax: number): Required<Pick<Probe, 'refused' | 'tooLong'>> {

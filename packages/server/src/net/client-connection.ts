@@ -2,7 +2,7 @@
 // kernel accepted all of it.
 
 import type { Socket } from 'node:net';
-import { JuteWriter } from '@corral/protocol';
+import { JuteWriter, limits } from '@corral/protocol';
 import type { Link } from '@corral/core';
 import type { ClientEvents } from './client.ts';
 import { descriptorOf, directBytesMax, writeNow } from './direct-write.ts';
@@ -10,17 +10,20 @@ import { firstCapacity, reuse } from './grown-buffers.ts';
 import { batchedBytesMax, sendBatch, sendLater } from './send-batch.ts';
 import type { BatchedSender } from './send-batch.ts';
 
-/** A client with more unread bytes than this is disconnected. */
-const backlogBytesMax = 64 << 20;
 /** Time a client gets to read the remaining bytes after the server closes the connection. */
 const lingerMs = 5000;
 /** Each queued write from Node's buffer pool keeps a whole slab in memory, so a slow reader gets only this many. */
 const pooledWritesMax = 4;
 
+class CutOff extends Error {}
+
+/** True for a socket that was closed for its unread bytes. */
+export const wasCutOff = (socket: Socket): boolean => socket.errored instanceof CutOff;
+
 export function forwardEvents(socket: Socket, events: ClientEvents): void {
   socket.on('error', () => socket.destroy()); // the 'close' event follows and reports the disconnect
   socket.on('drain', () => events.drained(true));
-  socket.on('close', () => events.closed(false));
+  socket.on('close', () => events.closed(wasCutOff(socket)));
 }
 
 export class ClientConnection implements Link, BatchedSender {
@@ -66,7 +69,7 @@ export class ClientConnection implements Link, BatchedSender {
     if (this.#hasQueuedBytes) {
       // The socket still references the buffer, so it cannot be reused. With TLS this is true after every write.
       out.split(firstCapacity);
-      if (socket.writableLength > backlogBytesMax) socket.destroy();
+      if (socket.writableLength > limits.unreadBytesMax) socket.destroy(new CutOff());
     } else reuse(out);
   }
 

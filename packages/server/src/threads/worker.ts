@@ -9,7 +9,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { ClientThread, Versions } from '@corral/core/threads';
 import { tlsRefusals } from '@corral/protocol';
 import { chooseInternals } from '../net/internals.ts';
-import { ClientConnection } from '../net/client-connection.ts';
+import { ClientConnection, wasCutOff } from '../net/client-connection.ts';
 import { sendBatch } from '../net/send-batch.ts';
 import { fastSocket, readBufferBytes, readInto, readSecuredInto } from '../net/shared-reads.ts';
 import type { Received } from '../net/shared-reads.ts';
@@ -57,6 +57,7 @@ function serve(serial: number, read: (received: Received) => Socket): void {
   socket.on('close', () => {
     sockets.delete(serial);
     sampled.flush();
+    client.wasCutOff ||= wasCutOff(socket);
     thread.closed(client);
   });
   socket.resume();

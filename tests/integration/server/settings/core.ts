@@ -3,8 +3,9 @@
 import { createHash } from 'node:crypto';
 import { SnapshotReader } from '@corral/core';
 import type { RecoveryTarget, ReplicaOptions } from '@corral/core';
-import { errorCodes } from '@corral/protocol';
+import { errorCodes, opcodes } from '@corral/protocol';
 import { MemoryReplica } from '../../../../packages/core/src/testing/memory-replica.ts';
+import { multiBody } from '../../../../packages/core/src/testing/multi.ts';
 import { bytesOf, open } from '../../../../packages/core/src/testing/test-client.ts';
 import type { TestClient } from '../../../../packages/core/src/testing/test-client.ts';
 import { LiveSettings } from '../../../../packages/server/src/config/live.ts';
@@ -141,6 +142,13 @@ export const coreProofs: Proofs = {
       replica.settle();
       replica.pass(1000);
       return client.isClosed;
+    }),
+  ),
+  multiReadBytesMax: proof(
+    { 99: errorCodes.BadArguments, 100: 0, 0: 0 },
+    asked((client) => {
+      create(client, '/a', 'x'.repeat(100));
+      return client.callRaw(opcodes.multiRead, multiBody([['getData', { path: '/a', watch: false }]])).err;
     }),
   ),
   watchBytesMax: proof({ 500: true, 0: false, 100000: false }, watchesRefused),

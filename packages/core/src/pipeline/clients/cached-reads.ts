@@ -31,7 +31,7 @@ export class CachedReads implements CacheSource {
   isQuiet(id: number): boolean {
     const connection = this.#ctx.connections.get(id);
     if (connection?.state !== 'open' || connection.isRevalidating || connection.sendsContext) return false;
-    if (connection.isAuthenticating) return false;
+    if (connection.isAuthenticating || connection.queue !== undefined) return false;
     if (connection.wideXids !== undefined) return false; // client threads decode only 32-bit xids
     const isIdle = connection.waiting.length === 0 && connection.stashLength === 0 && connection.stalled === 'no';
     return isIdle && isAdmitted(this.#ctx, connection);

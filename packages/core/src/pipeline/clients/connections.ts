@@ -3,7 +3,7 @@
 import type { ChurnMap } from '../../base/churn-map.ts';
 import type { DiskOp, Input } from '../../contract/effects.ts';
 import { invariant } from '../../base/invariant.ts';
-import type { Closer } from '../../contract/probe.ts';
+import type { ClientRefusal, Closer, RefusalFacts } from '../../contract/probe.ts';
 import { swept } from '../../watches/watch-table.ts';
 import type { Admission, Next } from '../requests/admit.ts';
 import { answerSasl } from '../requests/auth.ts';
@@ -75,6 +75,7 @@ export class Connections {
     const connection = this.#byId.get(id);
     if (connection === undefined) return;
     this.#ctx.memory.sent(connection);
+    this.#ctx.longReplies.sent(connection);
     // A client that reads replies is alive, even if its pings are still queued.
     if (hadToWait && connection.session !== undefined) this.#ctx.touchSession(connection.session);
     if (connection.stalled === 'output') this.#resume(connection);
@@ -92,7 +93,7 @@ export class Connections {
   closed({ connection: id, wasCutOff = false }: Of<'closed'>): void {
     const connection = this.#byId.get(id);
     if (connection === undefined) return;
-    if (wasCutOff) this.#reportCutOff(connection);
+    if (wasCutOff) this.#reportCutOff(connection, 'backlog', { bytesMax: this.#ctx.options.outputTotalBytesMax ?? 0 });
     this.#forget(connection, wasCutOff ? 'server' : 'client');
     this.#byId.delete(id);
   }
@@ -116,13 +117,15 @@ export class Connections {
     const dirty = this.#dirty;
     if (dirty.length === 0 || this.isWithheld) return;
     this.#dirty = [];
-    const { stats, memory } = this.#ctx;
+    const { stats, memory, longReplies } = this.#ctx;
     for (const connection of dirty) {
       connection.dirty = false;
       if (connection.state === 'gone') continue;
+      connection.queue?.beforeFlush();
       stats.bytesSent += connection.link.out.length;
       connection.link.flush(durable);
       memory.sent(connection);
+      longReplies.sent(connection);
       if (connection.stalled === 'output' && connection.link.backlog === 0) this.#taken.push(connection);
     }
     this.#makeRoom();
@@ -187,9 +190,12 @@ export class Connections {
     return true;
   }
 
-  /** Resumes the connections that wait for a new event loop turn, those with the least recent work first. */
+  /** Continues long replies, and resumes the connections that wait for a turn, those with the least recent work first. */
   turn(): void {
-    const { stalled, work } = this.#ctx;
+    const { stalled, work, longReplies, thresholds } = this.#ctx;
+    const finished = longReplies.turn(thresholds.clientUnitsPerTurn / 2);
+    // The last slice may be too short to cause a `drained` input.
+    for (const connection of finished) if (connection.stalled === 'output') this.#taken.push(connection);
     if (stalled.size === 0) return;
     const waiting = [...stalled].filter((one) => one.stalled === 'turn');
     if (this.#isHeld) return waiting.forEach((connection) => (connection.stalled = 'outstanding')); // until `resume`
@@ -214,6 +220,7 @@ export class Connections {
   /** Closes a connection after its buffered replies. The session stays alive. */
   disconnect(connection: Connection, by: Closer = 'server'): void {
     if (connection.state === 'gone') return;
+    this.#ctx.longReplies.close(connection);
     this.#forget(connection, by);
     this.#ctx.stats.hungUp++;
     connection.link[this.isWithheld ? 'cut' : 'close']();
@@ -277,25 +284,27 @@ export class Connections {
   #makeRoom(): void {
     const { memory } = this.#ctx;
     for (let victim = memory.nextToEvict(); victim !== undefined; victim = memory.nextToEvict()) {
-      this.#reportCutOff(victim);
-      this.#forget(victim, 'server');
-      victim.link.cut();
+      const { connection, facts } = victim;
+      this.#reportCutOff(connection, 'memory', facts);
+      this.#forget(connection, 'server');
+      connection.link.cut();
     }
   }
 
-  #reportCutOff({ address }: Connection): void {
+  #reportCutOff({ address }: Connection, reason: ClientRefusal, facts: RefusalFacts): void {
     this.#ctx.stats.cutOff++;
-    this.#ctx.host.probe?.refused?.(address, 'memory');
+    this.#ctx.host.probe?.refused?.(address, reason, facts);
   }
 
   #forget(connection: Connection, by: Closer): void {
-    const { stalled, memory, watches, work, host, now } = this.#ctx;
+    const { stalled, memory, longReplies, watches, work, host, now } = this.#ctx;
     host.probe?.sessions?.detached(connection.id, by, now);
     connection.state = 'gone';
     connection.waiting = [];
     connection.stash = undefined;
     connection.stashLength = 0;
     stalled.delete(connection);
+    longReplies.forget(connection);
     memory.forget(connection);
     watches.removeConnection(connection.id);
     if (!watches.sweep(swept.atClose)) work.ask();

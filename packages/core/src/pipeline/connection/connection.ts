@@ -10,6 +10,7 @@ import type { DigestHalves, SaslAcceptor } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
 import { pooledBytesMax } from './buffer-pool.ts';
 import type { BufferPool } from './buffer-pool.ts';
+import type { ReplyQueue } from './reply-queue.ts';
 import type { WideXids } from '../keeper-format/wide-xids.ts';
 import type { ClientRefusal } from '../../contract/probe.ts';
 
@@ -146,6 +147,8 @@ export class Connection {
   /** Bytes of an incomplete frame, or of requests that may not be handled yet. */
   stash: Uint8Array | undefined;
   stashLength = 0;
+  /** Set while a long reply is being sent. */
+  queue: ReplyQueue | undefined;
   /** Why reading is paused: too many outstanding requests, unread replies, or the work budget of this turn. */
   stalled: 'no' | 'outstanding' | 'output' | 'turn' = 'no';
   /** Time at which the connection was paused because too many writes were in flight. */
@@ -186,6 +189,7 @@ export class Connection {
 
   /** A connection survives a leader handover if nothing is in flight and its session is global and committed. */
   get canSurviveHandover(): boolean {
+    if (this.queue !== undefined) return false;
     if (this.state === 'greeting') return true;
     if (this.state !== 'open' || this.waiting.length > 0 || this.isRevalidating) return false;
     return this.session?.scope === 'global' && this.session.persisted;

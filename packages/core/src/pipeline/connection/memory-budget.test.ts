@@ -1,5 +1,5 @@
 import { encodeText, errorCodes, opcodes } from '@corral/protocol';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { MemoryReplica } from '../../testing/memory-replica.ts';
 import { encodeRequest, frameOf, open } from '../../testing/test-client.ts';
 
@@ -13,6 +13,7 @@ describe('incomplete requests', () => {
   test('over the total limit evict the slowest sender of the address that holds most', () => {
     const world = new MemoryReplica({ inputTotalBytesMax: 300_000 });
     const { ctx } = world.replica.pipeline;
+    const refused = (world.probe.refused = vi.fn());
     const modest = world.connect();
     modest.send(half(50_000));
     world.settle();
@@ -30,6 +31,8 @@ describe('incomplete requests', () => {
     expect(cut.length).toBeGreaterThan(6);
     expect([modest.link.isClosed, greedy[9].link.isClosed]).toEqual([false, false]);
     expect(ctx.stats.cutOff).toBe(cut.length);
+    const facts = expect.objectContaining({ setting: 'clientInputBytesMax', bytesMax: 300_000 });
+    expect(refused).toHaveBeenCalledWith('10.6.6.6', 'memory', facts);
     modest.send(Uint8Array.of(0));
     expect(modest.replies()).toMatchObject([{ xid: 1, err: 0 }]);
     for (const client of greedy) client.drop();
@@ -77,6 +80,7 @@ describe('unread replies', () => {
     const world = new MemoryReplica({ outputTotalBytesMax: 1_000_000 });
     const { ctx } = world.replica.pipeline;
     world.connect().create('/big', { data: 'x'.repeat(100_000) });
+    const refused = (world.probe.refused = vi.fn());
     const reader = world.connect();
     const deaf = Array.from({ length: 20 }, () => world.connect());
     for (const [i, client] of deaf.entries()) {
@@ -86,6 +90,8 @@ describe('unread replies', () => {
       expect(ctx.memory.outputBytes).toBeLessThanOrEqual(1_000_000);
     }
     expect(ctx.stats.cutOff).toBeGreaterThan(0);
+    const facts = expect.objectContaining({ setting: 'clientOutputBytesMax', bytesMax: 1_000_000 });
+    expect(refused).toHaveBeenCalledWith('10.0.0.1', 'memory', facts);
     expect(reader.getData('/big').result.data?.length).toBe(100_000);
     for (const client of deaf) client.drop();
     expect(ctx.memory.outputBytes).toBe(0);
@@ -137,6 +143,7 @@ describe('watches', () => {
       const world = new MemoryReplica({ [limit]: 2000 });
       const { watches } = world.replica.pipeline.ctx;
       const client = world.connect();
+      const refused = (world.probe.refused = vi.fn());
       let peak = 0;
       for (let i = 0; i < 100 && !client.isClosed; i++) {
         client.submit('setWatches', { relativeZxid: 99n, data: [], exist: [`/${i}`], child: [] });
@@ -145,6 +152,7 @@ describe('watches', () => {
         peak = Math.max(peak, watches.bytes);
       }
       expect([client.isClosed, Math.floor(peak / 500)]).toEqual([true, 8]);
+      expect(refused).toHaveBeenCalledWith('10.0.0.1', 'watches', { setting: limit, bytes: peak, bytesMax: 2000 });
     },
   );
 

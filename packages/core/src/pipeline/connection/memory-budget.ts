@@ -4,6 +4,7 @@
 
 import { invariant } from '../../base/invariant.ts';
 import type { ReplicaOptions } from '../../contract/options.ts';
+import type { RefusalFacts } from '../../contract/probe.ts';
 import type { Connection } from './connection.ts';
 
 const noLimit = 0;
@@ -23,6 +24,16 @@ class ByteCounts {
     else this.byConnection.set(connection, bytes);
     invariant(this.byConnection.size > 0 || this.total === 0, 'no memory is charged once no connection holds any');
   }
+}
+
+interface Eviction {
+  readonly connection: Connection;
+  readonly facts: RefusalFacts;
+}
+
+function evictionOf(connection: Connection, counts: ByteCounts, setting: string, bytesMax: number): Eviction {
+  const bytes = counts.byConnection.get(connection)!;
+  return { connection, facts: { bytes, totalBytes: counts.total, setting, bytesMax } };
 }
 
 type MemoryLimits = Pick<ReplicaOptions, 'inputTotalBytesMax' | 'outputTotalBytesMax'>;
@@ -57,10 +68,12 @@ export class ClientMemory {
     this.#input.set(connection, connection.stash?.length ?? 0);
   }
 
-  /** Records the current output backlog of a connection. */
+  /** Records the current output backlog of a connection, and what its long replies hold. */
   sent(connection: Connection): void {
-    const { link } = connection;
-    (link.isRelayed === true ? this.#relayed : this.#output).set(connection, link.backlog);
+    const { link, queue } = connection;
+    const isRelayed = link.isRelayed === true;
+    if (isRelayed) this.#relayed.set(connection, link.backlog);
+    this.#output.set(connection, (isRelayed ? 0 : link.backlog) + (queue?.heldBytes ?? 0));
   }
 
   forget(connection: Connection): void {
@@ -70,8 +83,12 @@ export class ClientMemory {
   }
 
   /** The next connection to close; undefined when there is enough memory. */
-  nextToEvict(): Connection | undefined {
-    return this.#slowestSender() ?? this.#slowestReader();
+  nextToEvict(): Eviction | undefined {
+    const { inputTotalBytesMax, outputTotalBytesMax } = this.#limits;
+    const sender = this.#slowestSender();
+    if (sender !== undefined) return evictionOf(sender, this.#input, 'clientInputBytesMax', inputTotalBytesMax!);
+    const reader = this.#slowestReader();
+    return reader && evictionOf(reader, this.#output, 'clientOutputBytesMax', outputTotalBytesMax!);
   }
 
   /**

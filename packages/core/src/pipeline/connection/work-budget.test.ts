@@ -1,4 +1,4 @@
-import { errorCodes, opcodes } from '@corral/protocol';
+import { opcodes } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
 import { MemoryReplica } from '../../testing/memory-replica.ts';
 import { encodeRequest, frameOf, open } from '../../testing/test-client.ts';
@@ -86,36 +86,6 @@ describe('expensive requests of one connection', () => {
     world.settle();
     expect(world.replica.pipeline.ctx.stalled.size).toBe(0);
     expect(world.halts).toEqual([]);
-  });
-});
-
-describe('a multiRead', () => {
-  const reads = (path: string, count: number): Uint8Array =>
-    multiBody(Array.from({ length: count }, (): Part => ['getData', { path, watch: false }]));
-
-  test('whose answer would be longer than four of the largest frames is refused before it is built', () => {
-    const world = new MemoryReplica({ frameBytesMax: 10_000 });
-    const client = world.connect();
-    client.create('/big', { data: 'x'.repeat(9000) });
-    expect(client.callRaw(opcodes.multiRead, reads('/big', 4)).err).toBe(0);
-    const { out } = client.link;
-    for (const count of [5, 20, 100, 300]) {
-      const reply = client.callRaw(opcodes.multiRead, reads('/big', count));
-      expect([reply.err, reply.body.length]).toEqual([errorCodes.BadArguments, 0]);
-    }
-    expect(out.bytes.length).toBeLessThan(200_000);
-    expect(client.exists('/big').err).toBe(0);
-  });
-
-  test('of long lists is refused the same, and one that reads nothing may have many parts', () => {
-    const world = new MemoryReplica({ frameBytesMax: 10_000 });
-    const client = world.connect();
-    for (let i = 0; i < 400; i++) client.create(`/${'n'.repeat(20)}${i}`);
-    const lists = (count: number): Uint8Array =>
-      multiBody(Array.from({ length: count }, (): Part => ['getChildren', { path: '/', watch: false }]));
-    expect(client.callRaw(opcodes.multiRead, lists(2)).err).toBe(0);
-    expect(client.callRaw(opcodes.multiRead, lists(6)).err).toBe(errorCodes.BadArguments);
-    expect(client.callRaw(opcodes.multiRead, reads('/none', 400)).err).toBe(0);
   });
 });
 

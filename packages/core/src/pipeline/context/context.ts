@@ -16,6 +16,7 @@ import type { Connection } from '../connection/connection.ts';
 import type { Outstanding } from './outstanding.ts';
 import type { ReplicaStats } from '../../contract/stats.ts';
 import type { ClientMemory } from '../connection/memory-budget.ts';
+import type { LongReplies } from '../connection/long-replies.ts';
 import type { Throttle } from '../../limits/throttle.ts';
 import type { WorkBudget } from '../connection/work-budget.ts';
 import type { AccessGuard } from './access-guard.ts';
@@ -46,6 +47,7 @@ export interface Context {
   readonly stats: ReplicaStats;
   /** Memory that clients occupy in this server. */
   readonly memory: ClientMemory;
+  readonly longReplies: LongReplies;
   /** Work budget of the current event loop turn. */
   readonly work: WorkBudget;
   /** Client rate limits. They outlive the pipeline, so that a role change does not reset them. */

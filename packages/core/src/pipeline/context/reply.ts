@@ -18,18 +18,22 @@ export function beginReply(connection: Connection, xid: number, zxid: number, er
   return frame;
 }
 
-/** Ends a reply frame. `latency` is in ms, and 0 for a request answered in the step that received it. */
-export function endReply(ctx: Context, connection: Connection, frame: number, latency: number): void {
+/**
+ * Ends a reply frame. `latency` is in ms, and 0 for a request answered in the step that received it. `laterBytes` of the
+ * body are still to come, from `LongReplies`.
+ */
+export function endReply(ctx: Context, connection: Connection, frame: number, latency: number, laterBytes = 0): void {
   const out = connection.link.out;
   connection.wideXids?.widen(out, frame);
-  out.endFrame(frame);
+  const length = out.length - frame - 4 + laterBytes;
+  out.setInt(frame, length);
   ctx.markDirty(connection);
   connection.packetsSent++;
   connection.lastReplyAt = ctx.now;
   if (latency > 0) ctx.host.probe?.sessions?.answered(connection.id, latency);
   ctx.stats.packetsSent++;
   ctx.work.spend((out.length - frame) >> bytesShift);
-  ctx.stats.replySize(out.length - frame - 4);
+  ctx.stats.replySize(length);
 }
 
 /** A reply that is only a header. */

@@ -9,6 +9,7 @@ import { startsWithKeeperPath } from '../keeper-format/paths.ts';
 import { multiReadPartsMax } from '../keeper-format/sizes.ts';
 import { handlerByCode, read as reading } from '../requests/handlers.ts';
 import type { Handler } from '../requests/handlers.ts';
+import { multiRead } from '../requests/multi-read.ts';
 import * as reads from '../requests/reads.ts';
 import type { ReadHandler, Request } from '../requests/reads.ts';
 import { decodeRead, isList, writeStored, writeVirtual } from './read-results.ts';
@@ -38,8 +39,8 @@ export function keeperHandlers(nodes: VirtualNodes): Map<number, Handler> {
       request.connection.expectsKeeper ??= false;
     });
   const list = reading((request) => readOne(nodes, request));
-  const multiRead = reading((request) =>
-    request.connection.expectsKeeper === true ? readMany(nodes, request) : reads.multiRead(request),
+  const eitherMultiRead = reading((request) =>
+    request.connection.expectsKeeper === true ? readMany(nodes, request) : multiRead(request),
   );
   const handlers = new Map([
     ...handlerByCode,
@@ -50,7 +51,7 @@ export function keeperHandlers(nodes: VirtualNodes): Map<number, Handler> {
     [opcodes.getChildren2, virtualOr(reads.getChildren)],
     [opcodes.filteredList, list],
     [opcodes.listWithData, list],
-    [opcodes.multiRead, multiRead],
+    [opcodes.multiRead, eitherMultiRead],
   ]);
   for (const opcode of Object.values(opcodes).filter(isKeeperWrite)) handlers.set(opcode, { kind: 'write' });
   return handlers;

@@ -20,7 +20,7 @@ import { receiveName } from './client-name.ts';
 import { blocks } from '../connection/connection.ts';
 import type { Connection, DeferredFrame, Waiting, WaitingSync } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
-import { refusesFrame, refusesRequest, refusesSize } from './limits.ts';
+import { refusesFrame, refusesRequest, refusesSize, reportLimit } from './limits.ts';
 import * as reads from './reads.ts';
 import type { Request } from './reads.ts';
 import { refuseClient, replyHeader } from '../context/reply.ts';
@@ -226,6 +226,7 @@ export class Admission {
       if (!(error instanceof ProtocolError)) throw error;
       this.#ctx.work.spend((out.length - before) >> bytesShift);
       out.length = before;
+      if (error instanceof reads.ReplyTooLong) reportLimit(this.#ctx, 'reply', connection, error.message);
       reads.fail(request, errorCodes.MarshallingError);
     }
   }

@@ -26,7 +26,8 @@ export function authenticate(ctx: Context, connection: Connection, xid: number, 
     if (added === undefined || connection.identitiesRefused++ === 0) {
       // Never log an unknown scheme: if the client swapped the arguments, it is the credential.
       const shown = rules === undefined ? 'unknown' : scheme!;
-      ctx.host.note({ kind: 'authFailed', scheme: shown, address: connection.address });
+      const reason = added && identityExcess(connection, added);
+      ctx.host.note({ kind: 'authFailed', scheme: shown, address: connection.address, ...(reason && { reason }) });
       ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
     }
     replyHeader(ctx, connection, xid, 0, errorCodes.AuthFailed);
@@ -52,6 +53,10 @@ const bytesOf = (identities: readonly Identity[]): number =>
 /** Identities are bounded because every forwarded request carries them, and must fit the leader's packet limit. */
 const isWithinLimits = ({ identities, identityBytes }: Connection, added: readonly Identity[]): boolean =>
   identities.length + added.length <= limits.identitiesMax && identityBytes + bytesOf(added) <= limits.identityBytesMax;
+
+const identityExcess = ({ identities, identityBytes }: Connection, added: readonly Identity[]): string =>
+  `the connection would have ${identities.length + added.length} identities of ${identityBytes + bytesOf(added)} bytes, ` +
+  `and the limits are ${limits.identitiesMax} and ${limits.identityBytesMax}`;
 
 /** One step of the connection's only SASL exchange. Throws ProtocolError for an undecodable packet. */
 export function saslStep(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
@@ -84,7 +89,7 @@ export function answerSasl(
   if (step.kind === 'proven') {
     const isSuper = ctx.options.sasl?.superUsers.includes(step.user) === true;
     const added = [{ scheme: 'sasl', id: step.user }, ...(isSuper ? [superIdentity] : [])];
-    if (!isWithinLimits(connection, added)) return saslFailed(ctx, connection, xid);
+    if (!isWithinLimits(connection, added)) return saslFailed(ctx, connection, xid, identityExcess(connection, added));
     addIdentities(ctx, connection, added);
   }
   replyToken(ctx, connection, xid, 0, step.token);

@@ -31,7 +31,7 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
   const outputMax = memory.isOutputScarce
     ? Math.min(scarceOutputBytesMax, options.outputBytesMax)
     : options.outputBytesMax;
-  if (link.out.length + link.backlog > outputMax) connection.stalled = 'output';
+  if (connection.queue !== undefined || link.out.length + link.backlog > outputMax) connection.stalled = 'output';
   else if (
     load.isHeld ||
     load.isThrottled ||

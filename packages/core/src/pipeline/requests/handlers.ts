@@ -5,6 +5,7 @@ import type { JuteReader, OpName } from '@corral/protocol';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import { authenticate, saslStep } from './auth.ts';
+import { multiRead } from './multi-read.ts';
 import * as reads from './reads.ts';
 import type { ReadHandler } from './reads.ts';
 import * as watchOps from './watch-ops.ts';
@@ -43,7 +44,7 @@ const handlers: { readonly [N in OpName]: Handler } = {
   createContainer: write,
   deleteContainer: write,
   createTTL: write,
-  multiRead: read(reads.multiRead),
+  multiRead: read(multiRead),
   auth: { kind: 'immediate', run: authenticate },
   setWatches: read(watchOps.setWatches),
   sasl: { kind: 'immediate', run: saslStep },

@@ -47,6 +47,11 @@ describe('a transaction', () => {
     expect(client.callRaw(opcodes.multi, multiBody([...parts])).err).toBe(BadArguments);
     expect(world.tree.digest).toEqual(before);
     expect(world.replica.pipeline.ctx.stats.txnsTooLong).toBeGreaterThan(0);
+    expect(world.notes[0]).toMatchObject({
+      limit: 'transaction',
+      session: client.session,
+      excess: expect.stringMatching(/^its ACLs expand to at least \d+ bytes, .* allows 4096 bytes$/),
+    });
     expect(Math.max(...payloadLengths(world))).toBeLessThanOrEqual(fieldBytesMax);
     // The following parts are checked against a tree without it.
     expect([client.create('/c').err, client.setData('/n', 'x').err]).toEqual([Ok, Ok]);

@@ -1,6 +1,8 @@
 // The limits that a request has to pass before it is admitted. Each function counts and reports its refusals.
 
 import { opcodes } from '@corral/protocol';
+import type { SessionId } from '@corral/protocol';
+import type { SizeLimit } from '../../contract/effects.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import { costs } from '../connection/work-budget.ts';
@@ -17,6 +19,17 @@ const isExempt = ({ packetsReceived }: Connection, opcode: number): boolean =>
 
 const mayBeKeeperRead = ({ options }: Context, { expectsKeeper }: Connection, length: number): boolean =>
   expectsKeeper === true && length <= multiReadBytesMax(options);
+
+export function reportLimit(ctx: Context, limit: SizeLimit, { address, session }: Connection, excess: string): void {
+  ctx.host.note({ kind: 'tooLarge', limit, session: session!.id, address, excess });
+}
+
+/** Counts and reports a write whose transaction is too long. Its client may be on another server. */
+export function reportLongTxn(ctx: Context, session: SessionId, state: string): void {
+  const excess = `${state}, and jute.maxbuffer with jute.maxbuffer.extrasize allows ${ctx.options.fieldBytesMax} bytes`;
+  ctx.stats.txnsTooLong++;
+  ctx.host.note({ kind: 'tooLarge', limit: 'transaction', session, excess });
+}
 
 /** Checks the announced length of a frame, before its body has arrived. */
 export function refusesFrame(

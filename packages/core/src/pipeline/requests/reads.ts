@@ -5,7 +5,7 @@ import { ProtocolError, decodeText, encodeText, errorCodes, opcodes, perms, reco
 import type { JuteReader, JuteWriter } from '@corral/protocol';
 import { swept, watchKinds } from '../../watches/watch-table.ts';
 import type { Identity } from '../../acl/schemes.ts';
-import type { WatchLimit } from '../../contract/effects.ts';
+import type { WatchLimit, WatchUsage } from '../../contract/effects.ts';
 import type { Connection } from '../connection/connection.ts';
 import { descendants } from '../../tree/read-view.ts';
 import type { Context } from '../context/context.ts';
@@ -33,9 +33,14 @@ export interface Request {
  */
 const answerBytesMax = 48 << 20;
 
+/** A read whose reply would exceed `answerBytesMax`. */
+export class ReplyTooLong extends ProtocolError {}
+
 /** Reserves `bytes` plus a Stat at once, because growing the buffer stepwise would cost more than the writing. */
 export function makeRoom(out: JuteWriter, bytes: number): void {
-  if (out.length + bytes > answerBytesMax) throw new ProtocolError(`the reply exceeds ${answerBytesMax} bytes`);
+  const total = out.length + bytes;
+  if (total > answerBytesMax)
+    throw new ReplyTooLong(`the replies to its client would take ${total} bytes, and the limit is ${answerBytesMax}`);
   out.reserve(bytes + records.statBytes);
 }
 
@@ -60,7 +65,7 @@ export function answer(request: Request, run: ReadHandler, waited: number): void
 }
 
 /** Skips a path field and returns its byte range. */
-function pathField(body: JuteReader): { start: number; end: number; isNull: boolean } {
+export function pathField(body: JuteReader): { start: number; end: number; isNull: boolean } {
   const length = body.skipField();
   return { start: body.at - Math.max(0, length), end: body.at, isNull: length < 0 };
 }
@@ -87,7 +92,7 @@ export function mayRead(request: Request, node: number, mask: number): boolean {
   return ctx.permissions.allows(acl, mask, request.identities);
 }
 
-function isForbidden({ ctx, body, identities }: Request, start: number, end: number, mask: number): boolean {
+export function isForbidden({ ctx, body, identities }: Request, start: number, end: number, mask: number): boolean {
   return ctx.access.guardsReads && !ctx.access.mayRead(identities, decodeText(body.bytes, start, end), mask);
 }
 
@@ -118,12 +123,17 @@ export function reachedWatchLimit({ ctx, connection }: Request, factor: number):
   return watches.bytes < totalMax ? 'watchBytesMax' : 'watchTotalBytesMax';
 }
 
+export function watchUsage({ ctx, connection }: Request, setting: WatchLimit): WatchUsage {
+  const bytes = setting === 'watchBytesMax' ? ctx.watches.bytesOf(connection.id) : ctx.watches.bytes;
+  return { setting, bytes, bytesMax: ctx.options[setting]! };
+}
+
 /** Replies with an error and returns false if there is no room for a new watch. */
 export function mayWatch(request: Request): boolean {
   const setting = reachedWatchLimit(request, 1);
   if (setting === undefined) return true;
   const { ctx, connection } = request;
-  ctx.host.note({ kind: 'watchRefused', address: connection.address, setting, bytesMax: ctx.options[setting]! });
+  ctx.host.note({ kind: 'watchRefused', address: connection.address, ...watchUsage(request, setting) });
   // Many clients hang or crash on a code that they do not know, such as ThrottledOp.
   fail(request, errorCodes.BadArguments);
   return false;
@@ -266,68 +276,4 @@ export function whoAmI(request: Request): void {
     w.text(ctx.schemes.get(scheme)?.userName(id) ?? id);
   });
   done(request, frame);
-}
-
-/** Size limit of a multiRead reply, in multiples of jute.maxbuffer. */
-const multiReadFramesMax = 4;
-
-interface ReadPart {
-  readonly opcode: number;
-  readonly start: number;
-  readonly end: number;
-}
-
-/** Lower bound on the size, in bytes, of one result in a multiRead reply. */
-function bytesAtLeast(request: Request, node: number, opcode: number): number {
-  const { tree } = request.ctx;
-  return opcode === opcodes.getChildren ? 5 * tree.childCount(node) : tree.dataLength(node);
-}
-
-/** Each read fails independently. A small request could ask for gigabytes, so an oversized reply fails as a whole. */
-export function multiRead(request: Request): void {
-  const parts = readParts(request.body);
-  if (parts === undefined) return fail(request, errorCodes.MarshallingError);
-  const frame = begin(request);
-  const out = request.connection.link.out;
-  const bytesMax = multiReadFramesMax * request.ctx.options.frameBytesMax;
-  request.ctx.work.spend(parts.length * costs.request);
-  for (const part of parts) {
-    const node = request.ctx.tree.findBytes(request.body.bytes, part.start, part.end);
-    const isDenied =
-      isForbidden(request, part.start, part.end, perms.read) || (node >= 0 && !mayRead(request, node, perms.read));
-    const code = isDenied ? errorCodes.NoAuth : node < 0 ? errorCodes.NoNode : 0;
-    if (out.length - frame + (code === 0 ? bytesAtLeast(request, node, part.opcode) : 0) > bytesMax) {
-      out.length = frame;
-      return fail(request, errorCodes.BadArguments);
-    }
-    out.int(code === 0 ? part.opcode : -1);
-    out.bool(false);
-    out.int(code);
-    if (code !== 0) out.int(code);
-    else if (part.opcode === opcodes.getChildren) writeChildren(request, node);
-    else {
-      request.ctx.tree.writeData(node, out);
-      request.ctx.tree.writeStat(node, out);
-    }
-  }
-  out.int(-1);
-  out.bool(true);
-  out.int(-1);
-  done(request, frame);
-}
-
-/** The parts of a multiRead; undefined when one of them is not a read or has no path. */
-function readParts(body: JuteReader): ReadPart[] | undefined {
-  const parts: ReadPart[] = [];
-  for (;;) {
-    const opcode = body.int();
-    const isEnd = body.bool();
-    body.int();
-    if (isEnd) return parts;
-    if (opcode !== opcodes.getData && opcode !== opcodes.getChildren) return undefined;
-    const field = pathField(body);
-    if (field.isNull) return undefined;
-    parts.push({ opcode, ...field });
-    body.bool();
-  }
 }

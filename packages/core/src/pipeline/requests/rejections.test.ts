@@ -26,7 +26,7 @@ test.each([0, 1])('server %i reports each refusal once, and no orderly close', (
   world.pass(11_000);
   node.step({ kind: 'closed', connection: node.connect().id, wasCutOff: true });
   expect(reasons.join(' ')).toBe(
-    'sessionExpired sessionPassword laterZxid unimplemented malformed malformed handshakeTimeout memory',
+    'sessionExpired sessionPassword laterZxid unimplemented malformed malformed handshakeTimeout backlog',
   );
 });
 

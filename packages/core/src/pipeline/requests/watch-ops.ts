@@ -3,7 +3,7 @@
 import { addWatchModes, errorCodes, eventTypes, perms, watcherTypes, zxidNone } from '@corral/protocol';
 import { watchKinds } from '../../watches/watch-table.ts';
 import { endReply, beginReply, refuseClient, sendEvent } from '../context/reply.ts';
-import { fail, mayRead, mayWatch, reachedWatchLimit } from './reads.ts';
+import { fail, mayRead, mayWatch, reachedWatchLimit, watchUsage } from './reads.ts';
 import { costs } from '../connection/work-budget.ts';
 import type { Request } from './reads.ts';
 
@@ -115,8 +115,9 @@ function restoreWatches(request: Request, lists: number): void {
     // A null list or path fails setWatches. Earlier lists stay registered, as in ZooKeeper.
     if (list === null || list.includes(null)) return fail(request, errorCodes.MarshallingError);
     // Clients ignore an error from setWatches, so only a disconnect tells them that they have no watches.
-    if (list.length > 0 && reachedWatchLimit(request, reconnectFactor) !== undefined)
-      return refuseClient(request.ctx, request.connection, 'watches');
+    const reached = list.length > 0 ? reachedWatchLimit(request, reconnectFactor) : undefined;
+    if (reached !== undefined)
+      return refuseClient(request.ctx, request.connection, 'watches', watchUsage(request, reached));
     request.ctx.work.spend(list.length * costs.watch);
     for (const path of list) {
       if (request.ctx.access.mayRead(request.identities, path!)) registrations[i](request, path!, since);

@@ -23,6 +23,7 @@ import type { Context } from '../context/context.ts';
 import type { PendingNode } from '../context/outstanding.ts';
 import { costs } from '../connection/work-budget.ts';
 import { accessPath, accessSeal } from '../../access/document.ts';
+import { reportLongTxn } from '../requests/limits.ts';
 import { startsWithKeeperPath } from '../keeper-format/paths.ts';
 
 /** The client that sent the write. */
@@ -197,7 +198,7 @@ function fixedAcl(ctx: Context, by: Requester, acl: readonly Acl[] | null): read
   const fixed = ctx.permissions.fixUp(acl, by.identities, by.aclRoom) ?? errorCodes.InvalidAcl;
   ctx.work.spend((room - by.aclRoom.bytes) * costs.aclByte);
   if (fixed !== 'tooLong') return fixed;
-  ctx.stats.txnsTooLong++;
+  reportLongTxn(ctx, by.session, `its ACLs expand to at least ${ctx.options.fieldBytesMax - by.aclRoom.bytes} bytes`);
   return errorCodes.BadArguments;
 }
 

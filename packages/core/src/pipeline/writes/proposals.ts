@@ -19,7 +19,8 @@ import { nextTxnZxid } from '../../base/continuity.ts';
 import type { Room } from '../../acl/permissions.ts';
 import type { Identity } from '../../acl/schemes.ts';
 import { invariant } from '../../base/invariant.ts';
-import { fitsInto } from '../../log/txn-size.ts';
+import { fitsInto, txnBytes } from '../../log/txn-size.ts';
+import { reportLongTxn } from '../requests/limits.ts';
 import type { Txn } from '../../log/txn.ts';
 import type { Admission } from '../requests/admit.ts';
 import { applyAndReply, reportSessionTxn } from './apply.ts';
@@ -221,7 +222,7 @@ export class Proposals {
     if (opcode === opcodes.multi || isKeeperWrite(opcode)) {
       const prepare = opcode === opcodes.multi ? prepareMulti : this.#parts.prepareKeeperWrite;
       const { txn, opcodes: parts } = prepare(this.#ctx, by, body, opcode);
-      const fitting = this.#fitting(txn);
+      const fitting = this.#fitting(by.session, txn);
       const asked = clientOpcode(opcode);
       const admitted = this.#limit.check(by.session, fitting, asked === opcodes.multi ? parts : undefined);
       this.#submit(connection, xid, asked, by.session, admitted, fitting === txn ? parts : []);
@@ -229,19 +230,17 @@ export class Proposals {
     }
     const prepared = this.#prepare(by, opcode, body);
     if (prepared === undefined) return false;
-    this.#submit(connection, xid, opcode, by.session, this.#limit.check(by.session, this.#fitting(asTxn(prepared))));
+    const fitting = this.#fitting(by.session, asTxn(prepared));
+    this.#submit(connection, xid, opcode, by.session, this.#limit.check(by.session, fitting));
     return true;
   }
 
-  /**
-   * Every server of the ensemble must be able to read the log, so a transaction that is too long for one of them is
-   * refused.
-   */
-  #fitting(txn: Txn): Txn {
+  /** Every server must be able to read the log, so a transaction that is too long for one of them is refused. */
+  #fitting(session: SessionId, txn: Txn): Txn {
     if (fitsInto(this.#ctx.options.fieldBytesMax, txn)) return txn;
     this.#ctx.outstanding.rollBack();
     this.#reconfiguration = undefined;
-    this.#ctx.stats.txnsTooLong++;
+    reportLongTxn(this.#ctx, session, `its transaction takes ${txnBytes(txn)} bytes`);
     return { kind: 'error', code: errorCodes.BadArguments };
   }
 

@@ -1,0 +1,184 @@
+// The size of a multiRead: its limit, and how a long reply is sent.
+
+import { errorCodes, opcodes } from '@corral/protocol';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import type { ReplicaOptions } from '../../contract/options.ts';
+import { MemoryReplica } from '../../testing/memory-replica.ts';
+import { multiBody, multiResults } from '../../testing/multi.ts';
+import type { Part } from '../../testing/multi.ts';
+import { bytesOf } from '../../testing/test-client.ts';
+import type { Reply, TestClient } from '../../testing/test-client.ts';
+import { ThreadedReplica } from '../../testing/threaded-replica.ts';
+import { isFull } from '../../../../../tests/harness/tier.ts';
+
+const { Ok, BadArguments } = errorCodes;
+const get = (path: string): Part => ['getData', { path, watch: false }];
+const list = (path: string): Part => ['getChildren', { path, watch: false }];
+const times = (count: number, part: Part): Part[] => Array<Part>(count).fill(part);
+const submit = (client: TestClient, parts: Part[]): number => client.submitRaw(opcodes.multiRead, multiBody(parts));
+const read = (client: TestClient, parts: Part[]): Reply => client.callRaw(opcodes.multiRead, multiBody(parts));
+const megabyte = 'x'.repeat(1_000_000);
+
+function withMegabyte(options: Partial<ReplicaOptions> = {}): { world: MemoryReplica; writer: TestClient } {
+  const world = new MemoryReplica(options);
+  const writer = world.connect();
+  writer.create('/big', { data: megabyte });
+  return { world, writer };
+}
+
+/** Sends a multiRead whose reply the client does not read yet. */
+function stuckOn(world: MemoryReplica, parts: Part[], client = world.connect()): TestClient {
+  client.link.isStuck = true;
+  submit(client, parts);
+  world.settle();
+  return client;
+}
+
+/** Lets the client read what has been sent, and with `isStuck` no more than that. */
+function drain(world: MemoryReplica, client: TestClient, isStuck = false): void {
+  client.link.unstick();
+  client.link.isStuck = isStuck;
+  world.step({ kind: 'drained', connection: client.id });
+  world.settle();
+}
+
+describe('multiRead.maxResponseBytes', () => {
+  test('counts data, and four bytes and the name of each child, but no errors', () => {
+    const world = new MemoryReplica({ multiReadBytesMax: 1000 });
+    const client = world.connect();
+    client.create('/a', { data: 'x'.repeat(990) });
+    client.create('/a/sixsix', { data: null });
+    client.create('/one', { data: 'x' });
+    const exact = [get('/a'), list('/a'), get('/a/sixsix'), list('/one'), ...times(500, get('/missing'))];
+    expect(read(client, exact).err).toBe(Ok);
+    expect(world.notes).toEqual([]);
+    expect(read(client, [...exact, get('/one'), get('/a')])).toMatchObject({ err: BadArguments, body: { length: 0 } });
+    const excess = 'the first 505 of its 506 reads return 1001 bytes, and multiRead.maxResponseBytes allows 1000';
+    const { session, address } = client;
+    expect(world.notes).toEqual([{ kind: 'tooLarge', limit: 'multiRead', session, address, excess }]);
+  });
+
+  test('of 0 leaves only the limit of a frame, and a refused reply is never built', () => {
+    const { world, writer } = withMegabyte({ multiReadBytesMax: 0 });
+    expect(read(writer, times(2200, get('/big'))).err).toBe(BadArguments);
+    expect(world.notes).toMatchObject([{ excess: expect.stringContaining('a reply can have 2147482624') }]);
+    expect(writer.link.out.bytes.length).toBeLessThan(10_000);
+  });
+});
+
+describe('a long reply', () => {
+  test('holds little memory while its client does not read, so nobody is disconnected', () => {
+    const { world, writer } = withMegabyte({ outputTotalBytesMax: 16 << 20 });
+    const stuck = Array.from({ length: 40 }, () => stuckOn(world, times(64, get('/big'))));
+    expect(multiResults(read(writer, times(20, get('/big'))))).toHaveLength(20);
+    expect(stuck.filter(({ isClosed }) => isClosed)).toEqual([]);
+    for (const client of stuck) client.drop();
+    expect([world.replica.pipeline.ctx.memory.outputBytes, world.tree.guard]).toEqual([0, undefined]);
+  });
+
+  test('shows the tree as it was at the request, whatever changes while it is sent', () => {
+    const paths = ['/big', '/empty', '/null', '/small', '/wide', '/missing'];
+    const path = fc.constantFrom(...paths);
+    const part = fc.tuple(fc.constantFrom(get, list), path).map(([make, one]) => make(one));
+    const step = fc.tuple(fc.constantFrom('read', 'read', 'set', 'delete', 'create', 'child'), path);
+    const property = fc.property(
+      fc.array(part, { size: 'medium' }),
+      fc.array(step, { size: 'medium' }),
+      (some, steps) => {
+        const world = new MemoryReplica();
+        const writer = world.connect();
+        writer.create('/big', { data: Array.from({ length: 50_000 }, (_, at) => at).join() });
+        writer.create('/empty');
+        writer.create('/null', { data: null });
+        writer.create('/small', { data: 'small' });
+        writer.create('/wide');
+        for (const name of 'abc') writer.create(`/wide/${name.repeat(60_000)}`);
+        const parts = [get('/big'), list('/wide'), ...some, ...times(3, get('/big')), list('/wide')];
+        const expected = parts.map((one) => read(writer, [one]).body.subarray(0, -9));
+        const client = stuckOn(world, parts);
+        for (const [at, [kind, target]] of steps.entries()) {
+          if (kind === 'read') drain(world, client, true);
+          else if (kind === 'set') writer.setData(target, 'y'.repeat(at));
+          else if (kind === 'delete') writer.delete(target);
+          else writer.create(kind === 'create' ? target : `${target}/c${at}`, { data: 'new' });
+        }
+        drain(world, client);
+        const [{ body }] = client.replies();
+        expect(Buffer.concat(expected).equals(body.subarray(0, -9))).toBe(true);
+        expect([world.halts, world.replica.pipeline.ctx.memory.outputBytes]).toEqual([[], 0]);
+      },
+    );
+    fc.assert(property, { numRuns: isFull ? 200 : 10 });
+  });
+
+  test('keeps its place among writes, other long replies and watch events', () => {
+    const { world, writer } = withMegabyte();
+    const client = world.connect();
+    client.exists('/later', true);
+    client.link.isStuck = true;
+    for (const letter of 'ab') {
+      client.submit('setData', { path: '/big', data: bytesOf(letter.repeat(600_000)), version: -1 });
+      submit(client, times(3, get('/big')));
+    }
+    client.submit('setData', { path: '/big', data: null, version: -1 });
+    world.settle();
+    writer.create('/later');
+    client.submit('exists', { path: '/later', watch: false });
+    drain(world, client);
+    const messages = client.take();
+    expect(messages.map((one) => (one.kind === 'reply' ? one.xid : one.path))).toEqual([2, 3, 4, 5, 6, '/later', 7]);
+    const values = (at: number): unknown[] => multiResults(messages[at] as Reply).map(({ data }) => data?.slice(-2));
+    expect([values(1), values(3)]).toEqual([Array(3).fill('aa'), Array(3).fill('bb')]);
+  });
+
+  test('counts the old values that it needs as unread replies', () => {
+    const world = new MemoryReplica({ outputTotalBytesMax: 3_500_000 });
+    const writer = world.connect();
+    const paths = ['/a', '/b', '/c', '/d'];
+    for (const path of paths) writer.create(path, { data: megabyte });
+    const client = stuckOn(world, paths.map(get));
+    const isClosed = paths.map((path) => {
+      writer.setData(path, '');
+      return client.isClosed;
+    });
+    expect(isClosed).toEqual([false, false, false, true]);
+    expect([writer.isClosed, world.tree.guard]).toEqual([false, undefined]);
+  });
+
+  test('keeps the session of a slow reader, but not of one that has stopped', () => {
+    const { world } = withMegabyte();
+    const [slow, stopped] = [1, 2].map(() => stuckOn(world, times(8, get('/big'))));
+    for (let second = 0; second < 20; second++) {
+      world.pass(1000);
+      drain(world, slow, true);
+    }
+    drain(world, slow);
+    expect([multiResults(slow.replies()[0]).length, slow.isClosed, stopped.isClosed]).toEqual([8, false, true]);
+  });
+
+  test('still reaches a client that has closed its session behind it', () => {
+    const { writer } = withMegabyte();
+    writer.submit('setData', { path: '/', data: null, version: -1 });
+    submit(writer, times(4, get('/big')));
+    writer.submit('closeSession', {});
+    expect(writer.replies().map(({ err }) => err)).toEqual([Ok, Ok, Ok]);
+  });
+
+  test("passes a client thread that has a smaller share of the memory, and precedes the thread's cached replies", () => {
+    const world = new ThreadedReplica({ outputTotalBytesMax: 2_000_000 });
+    const client = world.connectTo(world.threads[0]);
+    client.create('/big', { data: megabyte });
+    for (let time = 0; time < 4; time++) client.exists('/big');
+    client.link.isStuck = true;
+    const first = submit(client, times(8, get('/big')));
+    world.settle();
+    client.submit('exists', { path: '/big', watch: false });
+    world.settle();
+    world.unstick(client);
+    expect(client.replies().map(({ xid, err }) => [xid - first, err])).toEqual([
+      [0, Ok],
+      [1, Ok],
+    ]);
+  });
+});
