@@ -47,14 +47,14 @@ const pair = (frameMax: number, parent: string, more: number) =>
 const nodeOf = (path: string, count: number): Part => [op.create, body.create(path, Buffer.alloc(count, 0x63))];
 
 /** Adds identities with names of this many letters. Resolves with the last answer. */
-async function addIdentities(wire: Wire, count: number, letters: number): Promise<Reply> {
+export async function addIdentities(wire: Wire, count: number, letters: number): Promise<Reply> {
   const names = Array.from({ length: count }, (_, at) => String(at).padStart(letters, 'n'));
   const replies = await Promise.all(names.map((name) => wire.request(op.auth, body.auth('digest', `${name}:p`), -4)));
   return replies.at(-1)!;
 }
 
 /** A short setACL that expands to the log record limit: each `auth` entry becomes one per identity. The path pads it. */
-async function longList(recordMax: number, wire: Wire, parent: string, more: number): Promise<Reply> {
+export async function longList(recordMax: number, wire: Wire, parent: string, more: number): Promise<Reply> {
   const [identities, nameLength] = [50, 400];
   await addIdentities(wire, identities, nameLength);
   const entryBytes = (scheme: string, idLength: number) => 4 + 4 + scheme.length + 4 + idLength;
