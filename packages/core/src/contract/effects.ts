@@ -102,6 +102,8 @@ export interface Host {
   append(op: DiskOp, firstZxid: Zxid, bytes: Uint8Array, count: number): void;
   /** The next append starts a new log file. */
   rollLog(): void;
+  /** Records that a standalone server enters `epoch`. If the record is lost, only an operator can add voters to it. */
+  enterEpochAlone?(epoch: number): void;
   /** Writes a snapshot and answers with the input `snapshotDone`. */
   writeSnapshot(source: SnapshotSource): void;
   /** Asks the host for a `turn` input (a new event loop turn), after the pending inputs. */

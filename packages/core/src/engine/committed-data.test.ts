@@ -1,5 +1,6 @@
 // No election or synchronization discards committed data: it is served, or kept in a directory of its own.
 
+import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
 import { history, logOf, snapshotOf } from '../log/testing/sample.ts';
@@ -108,10 +109,21 @@ describe('a standalone server whose counter has run into the next epoch', () => 
     if (writes > 0) create(cluster, ...Array.from({ length: writes }, (_, i) => `/later${i}`));
     cluster.start(1);
     cluster.pass(20_000);
-    const digests = [...cluster.nodes.values()].map(({ member, zab }) => zab.isServing && member.state.tree.digest.value);
+    const digests = [...cluster.nodes.values()].map(
+      ({ member, zab }) => zab.isServing && member.state.tree.digest.value,
+    );
     expect(new Set(digests).size).toBe(1);
     const old = cluster.node(1);
     expect(serves(old, '/p4') || asideDirs(old).some((dir) => holds(old, dir, '/p4'))).toBe(true);
+  });
+
+  test('grows with the epoch files that it has kept from an earlier ensemble', () => {
+    const cluster = growing(true, 2 ** 32 + base);
+    for (const name of ['acceptedEpoch', 'currentEpoch'])
+      cluster.node(1).files.writeDurably(`/data/${name}`, encodeText('1'));
+    cluster.start();
+    cluster.pass(20_000);
+    expect([allServe(cluster, '/p4'), asideDirs(cluster.node(1))]).toEqual([true, []]);
   });
 
   test.each([

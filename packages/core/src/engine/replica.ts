@@ -1,5 +1,6 @@
 // A standalone server: a write is committed as soon as it is durable locally.
 
+import { counterOf, epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { Engine } from './engine.ts';
 import type { Host, Input } from '../contract/effects.ts';
@@ -38,6 +39,7 @@ export class Replica extends Engine {
       lastZxid: state.tree.lastZxid,
       propose: (header, txn, digest) => {
         this.#proposed++;
+        if (counterOf(header.zxid) === 1 && header.zxid > 1) host.enterEpochAlone?.(epochOf(header.zxid));
         const out = this.#broadcast.log(header.zxid);
         const start = appendRecord(out, header, txn, digest);
         moveData(txn, out.bytes, start);

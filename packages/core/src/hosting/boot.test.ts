@@ -82,6 +82,16 @@ test('a standalone server gives the data of a member a new history id, and refus
   expect(() => bootStandalone(withoutHistory, standalone, makeState)).toThrow('has set its damaged history aside');
 });
 
+test.each([
+  [{}, 5],
+  [{ acceptedEpoch: '5', currentEpoch: '5' }, undefined],
+])('a standalone server in a later epoch, with the files %j, is the only voter of epoch %s', (content, onlyVoter) => {
+  const files = filesWith(content);
+  files.writeDurably(`${dir}/snapshot.500000007`, sample.snapshotOf(5 * 2 ** 32 + 7, []));
+  bootStandalone(files, { ...dirs, leftEnsemble: () => 1 }, makeState);
+  expect(startMember(files).epochs.onlyVoter).toBe(onlyVoter);
+});
+
 test('the configuration that was written last counts, and a proposed one only while it is newer', () => {
   const first: EnsembleConfig = { version: zxidZero, members: new Map([[1, parseMember(1, 'a:2888:3888;2181')]]) };
   const at = (version: number): EnsembleConfig => ({ ...first, version: version as Zxid });

@@ -2,7 +2,13 @@
 // initial snapshot before serving.
 
 import type { SnapshotSource } from '../contract/effects.ts';
-import { historyIdFile, readHistoryIdFile, removeEpochCopies, writeEpochFile } from '../log/epoch-files.ts';
+import {
+  historyIdFile,
+  readHistoryIdFile,
+  recordStandalone,
+  removeEpochCopies,
+  writeEpochFile,
+} from '../log/epoch-files.ts';
 import type { Files } from '../log/files.ts';
 import { cutKept } from '../log/kept-history.ts';
 import { newestLogFile, recordHistory } from '../log/newest-log.ts';
@@ -102,6 +108,7 @@ export function bootStandalone(files: Files, options: StandaloneBoot, makeState:
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
   const roster = restoreRoster(files, snapDir, options.newKey);
   removeEpochCopies(files, snapDir);
+  recordStandalone(files, snapDir, result.lastZxid);
   recordHistory(files, options);
   return restored(result, roster, { epochs: { accepted: 0, current: 0 }, noVote: [], isEmpty: false });
 }

@@ -140,7 +140,7 @@ export class Disk {
     this.#log.roll();
   }
 
-  writeEpoch(op: DiskOp, file: EpochFile, value: number, done: Done): void {
+  writeEpoch(op: DiskOp | undefined, file: EpochFile, value: number, done: Done): void {
     invariant(Number.isSafeInteger(value), 'an epoch file holds an integer', { file, value });
     this.#do(op, this.inTurn(this.#metadata.writeEpoch(file, value)), done);
   }

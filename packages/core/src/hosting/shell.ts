@@ -113,6 +113,10 @@ export class Shell implements EnsembleHost {
     this.disk.roll();
   }
 
+  enterEpochAlone(epoch: number): void {
+    this.disk.writeEpoch(undefined, 'onlyVoter', epoch, () => undefined);
+  }
+
   writeSnapshot(source: SnapshotSource): void {
     const { zxid } = source;
     const done = this.#storing('snapshot');

@@ -99,26 +99,50 @@ export function removeEpochCopies(files: Files, dir: string): void {
     if (!names.includes(name) && names.includes(copyOf(name))) files.remove(`${dir}/${copyOf(name)}`);
 }
 
+const readOnlyVoter = (files: Files, dir: string): number =>
+  Number(/^\d{1,10}$/.exec(readText(files, dir, onlyVoterFile) ?? '')?.[0] ?? 0);
+
+/** Epoch 0 needs no record, because only standalone servers use it. */
+function recordOnlyVoter(files: Files, dir: string, epoch: number): void {
+  if (epoch > 0 && readOnlyVoter(files, dir) !== epoch)
+    files.writeDurably(`${dir}/${onlyVoterFile}`, encodeText(String(epoch)));
+}
+
+/** Lets empty voters join a standalone server later. A member that still has its epoch files may run alone by mistake. */
+export function recordStandalone(files: Files, dir: string, lastZxid: Zxid): void {
+  if (!files.list(dir).includes('currentEpoch')) recordOnlyVoter(files, dir, epochOf(lastZxid));
+}
+
 /**
  * Reads both epochs and makes them durable: after a power failure, an epoch must not be accepted twice. `isEmpty`:
- * there is no history, and the ensemble was not declared new. `wasStandalone`: a standalone server has logged it.
+ * there is no history, and the ensemble was not declared new. `standaloneEpoch`: one that the log shows to be
+ * a standalone server's.
  *
  * - No epoch file and no copy: the data never belonged to a member. Both are the epoch of the last transaction.
- *   A standalone server that has used up a counter was that epoch's only voter, so empty voters may join it.
+ * - Both below the epoch of the last transaction, which this server had alone: it has run standalone since.
  * - Only acceptedEpoch: the first synchronization was interrupted, so the history is incomplete.
  * - currentEpoch below the epoch of the last transaction: a later synchronization was interrupted. The server keeps the
  *   old epoch, and loses elections against servers that finished.
  *
  * Throws RecoveryRefused if the epochs are inconsistent.
  */
-export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty: boolean, wasStandalone = false): EpochNumbers {
+export function restoreEpochs(
+  files: Files,
+  dir: string,
+  lastZxid: Zxid,
+  isEmpty: boolean,
+  standaloneEpoch = 0,
+): EpochNumbers {
   const inLog = epochOf(lastZxid);
   const found = findEpochs(files, dir);
   const { acceptedFile, currentFile, acceptedCopy } = found;
   const isNew = found.mark === copyMarks.creating || Object.values(found).every((value) => value === undefined);
   const current = currentFile ?? (isNew && !isEmpty ? inLog : 0);
   const least = Math.max(current, inLog);
-  const accepted = Math.max(acceptedFile ?? least, acceptedCopy ?? 0);
+  if (isNew && standaloneEpoch === inLog) recordOnlyVoter(files, dir, inLog);
+  const onlyVoter = readOnlyVoter(files, dir);
+  const enteredAlone = current < inLog && [onlyVoter, standaloneEpoch].includes(inLog) ? inLog : 0;
+  const accepted = Math.max(acceptedFile ?? least, acceptedCopy ?? 0, enteredAlone);
   if (accepted < least) throw contradiction(dir, accepted, current, inLog);
   const loss = isNew ? undefined : lossIn(found, least);
   const isLost = loss !== undefined;
@@ -138,11 +162,9 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
       writeCopy(files, dir, 'currentEpoch', current);
   } else if (!isEmpty) {
     writeCopy(files, dir, 'currentEpoch', copyMarks.creating);
-    if (wasStandalone && inLog > 0) files.writeDurably(`${dir}/${onlyVoterFile}`, encodeText(String(inLog)));
     writeEpochFile(files, dir, 'acceptedEpoch', accepted);
     writeEpochFile(files, dir, 'currentEpoch', current);
   }
-  const onlyVoter = Number(/^\d{1,10}$/.exec(readText(files, dir, onlyVoterFile) ?? '')?.[0] ?? 0);
   const historyId = isEmpty ? 0 : readHistoryIdFile(files, dir);
   return { accepted, current, isLost, notes, historyId, ...(onlyVoter > 0 && { onlyVoter }) };
 }

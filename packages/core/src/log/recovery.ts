@@ -35,8 +35,8 @@ export interface RecoveryTarget {
   snapshotDone(snapshot: { readonly zxid: Zxid; readonly digest?: SnapshotSummary['digest'] }): void;
   /** Replays one logged transaction. `payload` is valid only during the call. */
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void;
-  /** True if the recovered data has a trace of an ensemble. */
-  readonly showsEnsemble?: boolean;
+  /** The epoch of the last replayed transaction with counter 0, which only a standalone server logs. */
+  readonly standaloneEpoch?: number;
 }
 
 export interface RecoveryOptions extends HistoryDirs {

@@ -59,9 +59,7 @@ function restore<T extends RecoveryTarget>(
   const result = recover(files, options, makeTarget);
   const hasNothing = result.snapshotFile === undefined && result.replayed === 0;
   const isEmpty = hasNothing && (!options.mayBegin || isSetAside(files, options.snapDir));
-  // A restored backup shows no ensemble either, but it has no log.
-  const wasStandalone = result.target.showsEnsemble === false && logFilesIn(files.list(options.logDir)).length > 0;
-  const epochs = restoreEpochs(files, options.snapDir, result.lastZxid, isEmpty, wasStandalone);
+  const epochs = restoreEpochs(files, options.snapDir, result.lastZxid, isEmpty, result.target.standaloneEpoch);
   if (!hasNothing) return { result, epochs, isEmpty };
   const { snapDir } = options;
   // Keep the historyId file if damaged data was moved aside, since it may be moved back. New data has no id yet.

@@ -39,9 +39,9 @@ export class RecordedDigests {
   /** Compares the tree with a transaction's digest, and counts mismatches. Undefined if they are not comparable. */
   agree(zxid: Zxid, digest: TxnDigest | undefined, { tree, stats }: Replicated): boolean | undefined {
     if (!this.#isEnabled || digest?.version !== digestVersion || zxid < this.comparableFrom) return undefined;
-    if (digest.value === tree.digest.value) return true;
-    stats.digestMismatches++;
-    return false;
+    const agrees = tree.digest.agreesWith(digest.value);
+    if (agrees === false) stats.digestMismatches++;
+    return agrees;
   }
 
   /**

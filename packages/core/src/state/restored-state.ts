@@ -1,8 +1,8 @@
 // The state as a recovery target: it loads a snapshot, replays the log, and records any anomalies.
 
-import { digestVersion, systemPaths, zxidZero } from '@corral/protocol';
+import { digestVersion, epochOf, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
-import { isEpochStart, nextTxnZxid } from '../base/continuity.ts';
+import { isEpochStart } from '../base/continuity.ts';
 import type { Entry } from '../contract/effects.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
@@ -30,6 +30,7 @@ export class RestoredState extends State implements RecoveryTarget {
   hasDiverged = false;
   /** TTL nodes found while TTL support is off. They are kept for the operator to deal with. */
   keptTtlNodes = 0;
+  standaloneEpoch = 0;
   /** Zxid of the snapshot that was loaded. */
   snapshotZxid: Zxid = zxidZero;
   /** The most recent transactions, and the zxid before them. They seed a member's in-memory history. */
@@ -38,7 +39,6 @@ export class RestoredState extends State implements RecoveryTarget {
   readonly #entriesKept: number;
   readonly #bytesKept: number;
   #entryBytes = 0;
-  #hasReplayedElection = false;
   #bytesSinceTick = 0;
   readonly #loading: StateOptions['loading'];
   /** First zxid whose digest is comparable. Before it, a fuzzy snapshot may be ahead of the replay. */
@@ -86,7 +86,7 @@ export class RestoredState extends State implements RecoveryTarget {
 
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void {
     if (this.tree.count === 0) this.tree.addSystemNodes(); // a log trusted without a snapshot
-    if (header.zxid > nextTxnZxid(this.tree.lastZxid)) this.#hasReplayedElection = true;
+    if (isEpochStart(header.zxid)) this.standaloneEpoch = epochOf(header.zxid);
     this.apply(header, txn);
     this.#loading?.(this.tree.sizeBytes);
     this.#compact(payload?.length ?? 0);
@@ -94,14 +94,10 @@ export class RestoredState extends State implements RecoveryTarget {
     if (this.#entriesKept === 0 || payload === undefined || isEpochStart(header.zxid)) this.#forgetUpTo(header.zxid);
     else this.#remember({ zxid: header.zxid, payload: payload.slice() });
     if (digest?.version !== digestVersion || header.zxid < this.comparableFrom) return;
-    this.hasDiverged = digest.value !== this.tree.digest.value;
+    const agrees = this.tree.digest.agreesWith(digest.value);
+    if (agrees === undefined) return;
+    this.hasDiverged = !agrees;
     if (this.hasDiverged) this.digestMismatches++;
-  }
-
-  /** A member's snapshot holds its configuration, and its log skips zxids at each election. */
-  get showsEnsemble(): boolean {
-    const config = this.tree.find(systemPaths.config);
-    return this.#hasReplayedElection || (config >= 0 && this.tree.dataLength(config) > 0);
   }
 
   #forgetUpTo(zxid: Zxid): void {

@@ -12,6 +12,8 @@ const excludedBytes = encodeText(excludedPrefix);
 const statFieldsBytes = 60;
 /** Minimum data size for the native CRC-32. For less, the call costs more than it saves. */
 const nativeFromBytes = 512;
+/** The last value of a sequence counter. */
+export const counterMax = 0x7fffffff;
 const twoTo16 = 65536;
 const twoTo32 = 4294967296;
 
@@ -86,6 +88,11 @@ export class TreeDigest {
   /** Nodes whose children the current transaction has changed. */
   #parents: number[] = [];
   readonly sum = new DigestSum();
+  /**
+   * Apache's leader hashes the parent of a create with a sequence counter that has wrapped, although its tree keeps
+   * `counterMax`. Each digest builds on the one before, so all are wrong until it has no write in flight.
+   */
+  #isLogInDoubt = false;
 
   constructor(nodes: NodeStore, native?: NativeCrc32) {
     this.#native = native;
@@ -101,9 +108,23 @@ export class TreeDigest {
     return this.sum.halves;
   }
 
+  /** Compares the tree with the digest that this server has proposed. */
   is({ high, low }: DigestHalves): boolean {
     const { halves } = this.sum;
+    this.#isLogInDoubt = false;
     return halves.high === high && halves.low === low;
+  }
+
+  /** Compares the tree with the digest of the last transaction. Undefined if a mismatch proves nothing. */
+  agreesWith(logged: bigint): boolean | undefined {
+    if (logged !== this.value) return this.#isLogInDoubt ? undefined : false;
+    this.#isLogInDoubt = false;
+    return true;
+  }
+
+  /** Call for a create below a node whose sequence counter is used up, and for such a node in a snapshot. */
+  counterUsedUp(): void {
+    this.#isLogInDoubt = true;
   }
 
   /** The CRC-32 that a node contributes to the tree digest. */

@@ -5,7 +5,7 @@ import { crc32, encodeText } from '@corral/protocol';
 import type { DigestHalves, Zxid } from '@corral/protocol';
 import { SnapshotNode } from '../../log/snapshot-node.ts';
 import type { ReadView } from '../../tree/read-view.ts';
-import { DigestSum, digestOfNode, isDigested } from '../../tree/tree-digest.ts';
+import { DigestSum, counterMax, digestOfNode, isDigested } from '../../tree/tree-digest.ts';
 
 /** Identifies a write in flight. All nodes that it changes share this object. */
 export interface Stamp {
@@ -37,8 +37,6 @@ export interface DigestedNode {
   /** Owner of a node whose create is pending; undefined if it has none. */
   readonly storedOwner: StoredOwner | undefined;
 }
-
-export const counterMax = 0x7fffffff;
 
 /**
  * True if a pending cversion has wrapped. The tree's stays at `counterMax`, and such creates leave its pzxid alone.

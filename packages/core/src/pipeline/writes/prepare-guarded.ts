@@ -4,7 +4,7 @@ import { errorCodes, opcodes, parentPath, perms } from '@corral/protocol';
 import type { JuteReader, MultiGuard } from '@corral/protocol';
 import type { Context } from '../context/context.ts';
 import type { PendingNode } from '../context/outstanding.ts';
-import { counterMax } from '../context/pending-digest.ts';
+import { counterMax } from '../../tree/tree-digest.ts';
 import { prepareSingle } from './prepare.ts';
 import type { Prepared, Requester } from './prepare.ts';
 
