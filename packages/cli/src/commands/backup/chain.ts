@@ -16,7 +16,7 @@ export interface ChainDir {
   readonly problem?: string | undefined;
 }
 
-/** What is known of a chain without listing it. */
+/** A chain as its manifest describes it, without a listing. */
 export interface ChainHead extends ChainDir, Manifest {
   readonly manifestKey: string;
 }
