@@ -36,7 +36,7 @@ describe.each(variants)('$what', ({ isSecure, settings }) => {
     await wire.close();
   }
 
-  test('those that read get their replies, and nobody is disconnected', async () => {
+  test('those that read get their replies, and no client is disconnected', async () => {
     await campaign.run({
       what: '50 unread replies of 67 MB, and 8 that are read',
       async run(context) {

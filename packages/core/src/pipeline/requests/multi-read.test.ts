@@ -68,7 +68,7 @@ describe('multiRead.maxResponseBytes', () => {
 });
 
 describe('a long reply', () => {
-  test('holds little memory while its client does not read, so nobody is disconnected', () => {
+  test('holds little memory while its client does not read, so no client is disconnected', () => {
     const { world, writer } = withMegabyte({ outputTotalBytesMax: 16 << 20 });
     const stuck = Array.from({ length: 40 }, () => stuckOn(world, times(64, get('/big'))));
     expect(multiResults(read(writer, times(20, get('/big'))))).toHaveLength(20);
