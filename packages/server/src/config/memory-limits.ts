@@ -76,7 +76,8 @@ const treeShareMax = 0.46;
 
 /**
  * The default of `treeBytesMax`: the largest tree for which the sizing guide asks for no more than this memory. The
- * other half is for a SNAP, and for values that change during a snapshot. A server with less than the guide asks for still gets an eighth.
+ * other half is for a SNAP, and for values that change during a snapshot. A server with less than the guide asks for
+ * still gets an eighth.
  */
 export function treeCapacity(
   kind: keyof typeof emptyServerBytes,
