@@ -132,6 +132,15 @@ describe('five years of daily chains, with 2,190,000 segments', () => {
     expect([listedDays(), store.removed.size]).toEqual([[0, 1, 2, 3], 3 * (segments + 2)]);
   });
 
+  it('refuse a chain that a prune has shortened since it was chosen', async () => {
+    const { store, ids } = await aged();
+    const catalog = await readCatalog(store);
+    const chosen = await chainFor(catalog, { time: start + 0.5 * dayMs });
+    for (const head of catalog.chains.slice(-5)) await catalog.open(head);
+    store.removed.add((await store.list(ids[0])).findLast((key) => key.includes('/log.'))!);
+    await expect(catalog.open(chosen)).rejects.toThrow('has lost segments');
+  });
+
   it('keep a chain without a manifest from a prune, without listing it', async () => {
     const { store, ids, listedDays } = await aged();
     store.removed.add((await store.firstKeys(ids[0], 'manifest.'))[0]);

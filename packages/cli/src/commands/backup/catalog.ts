@@ -86,16 +86,22 @@ export class Catalog {
     return judged.flat();
   }
 
-  /** Lists a chain, unless it is among the last ones listed. */
+  /**
+   * Lists a chain, unless it is among the last ones listed. Throws Damaged if it has shrunk since an earlier listing, on
+   * which the caller may have relied.
+   */
   async open({ id }: ChainHead): Promise<Chain> {
     const known = this.#listed.get(id);
     if (known !== undefined) return known;
     if (this.#listed.size >= listingsKept) this.#listed.delete(this.#listed.keys().next().value!);
     const head = this.chains.find((one) => one.id === id)!;
     const chain = await listChain(this.store, head);
-    if (chain.problem !== undefined && !this.#outlines.has(id)) this.#onProblem?.(chain.problem);
+    const [before, outline] = [this.#outlines.get(id), outlineOf(chain)];
+    if (before !== undefined && outline.end.zxid < before.end.zxid)
+      throw new Damaged(`backup ${id} has lost segments since this command began, as in a prune: run it again`);
+    if (chain.problem !== undefined && before === undefined) this.#onProblem?.(chain.problem);
     this.#listed.set(id, chain);
-    this.#outlines.set(id, outlineOf(chain));
+    this.#outlines.set(id, outline);
     return chain;
   }
 
@@ -109,7 +115,7 @@ export class Catalog {
    *
    * Age proves nothing, because a run may append to its chain while others start new ones. But a segment spans a
    * limited number of transactions. Once the listed chains have more than that, an older chain matters only if one of
-   * its segments begins among them, which a single request tells.
+   * its segments begins among them, which a single request shows.
    */
   async *around(history: string, zxid: number): AsyncGenerator<Outline> {
     const all = this.chainsOf(history);
