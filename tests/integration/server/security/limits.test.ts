@@ -62,7 +62,7 @@ it('an address that guesses passwords is throttled, and others are not', () => {
   expect(logIn(replica.connect(), 'bob', 'secret')).toBe(0);
 });
 
-it('each limit has a metric that moves', async () => {
+it('each limit has a metric that moves, and a line in the log', async () => {
   await using running = await started({
     ...securePort,
     ...adminPort,
@@ -93,4 +93,6 @@ it('each limit has a metric that moves', async () => {
     'unsuccessful_handshake',
   ];
   expect(names.filter((name) => !new RegExp(`^${name} [1-9]`, 'm').test(metrics))).toEqual([]);
+  for (const text of ['more than 1 handshakes are unfinished', 'auth.failuresPerMinute', 'budget.perAddress'])
+    await expect.poll(running.log, { timeout: 30_000 }).toContain(text);
 });
