@@ -33,7 +33,7 @@ export type { ConfigKind } from './hosting/config-files.ts';
 export { Disk } from './hosting/disk.ts';
 export { DiskBudget } from './hosting/disk-budget.ts';
 export type { BudgetEvent, BudgetParts } from './hosting/disk-budget.ts';
-export { SnapshotCancelled } from './state/snapshots.ts';
+export { SnapshotCancelled } from './contract/effects.ts';
 export { ValuesDropped } from './tree/read-view.ts';
 export { LogWriter } from './hosting/log-writer.ts';
 export { MemoryDisk } from './hosting/memory-disk.ts';

@@ -1,6 +1,7 @@
 // All inputs and effects of the core. The server implements the effects with sockets and files, and the simulator with
 // models. The core never waits for an effect: the result of a disk operation arrives as a later input.
 
+import { formatZxid } from '@corral/protocol';
 import type { DeferredSaslStep, DeferredToken, EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
@@ -63,6 +64,13 @@ export interface SnapshotSource {
   next(how?: 'borrow'): Uint8Array | null;
   /** Releases a snapshot that will not be read to its end. */
   abandon(): void;
+}
+
+/** The history or the tree was replaced while a snapshot was pending. A new attempt can succeed. */
+export class SnapshotCancelled extends Error {
+  constructor(zxid: Zxid) {
+    super(`snapshot ${formatZxid(zxid)} cancelled: the server is synchronizing with a leader`);
+  }
 }
 
 /** Address at which a member listens for the others; the name is resolved at every dial. */

@@ -2,7 +2,7 @@
 
 import { openAcl, systemPaths } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { SnapshotCancelled } from '../state/snapshots.ts';
+import { SnapshotCancelled } from '../contract/effects.ts';
 import type { ClusterNode } from '../testing/memory-cluster.ts';
 import { digests } from '../testing/started-cluster.ts';
 import { asideDirs, copyFiles, create, stoppedCluster } from '../testing/stopped-cluster.ts';

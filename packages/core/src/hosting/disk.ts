@@ -4,6 +4,7 @@
 
 import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
+import { SnapshotCancelled } from '../contract/effects.ts';
 import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import { copyMarks, copyOf } from '../log/epoch-files.ts';
@@ -17,7 +18,6 @@ import { retireHistory } from '../log/retire-history.ts';
 import { keepBeforeSnap } from '../log/keep-aside.ts';
 import type { Aside } from '../log/keep-aside.ts';
 import { truncateHistory } from '../log/truncate.ts';
-import { SnapshotCancelled } from '../state/snapshots.ts';
 import { Lane } from './lane.ts';
 import type { Done } from './lane.ts';
 import { LogWriter } from './log-writer.ts';

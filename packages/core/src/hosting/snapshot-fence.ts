@@ -4,8 +4,8 @@
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
+import { SnapshotCancelled } from '../contract/effects.ts';
 import type { SnapshotSource } from '../contract/effects.ts';
-import { SnapshotCancelled } from '../state/snapshots.ts';
 
 /** A snapshot from its request until its file is complete or discarded. */
 export class PendingSnapshot implements SnapshotSource {

@@ -1,7 +1,8 @@
 // Schedules snapshots by transaction count, log size or request: one at a time, with jitter between servers.
 
 import type { Zxid } from '@corral/protocol';
-import { formatZxid, zxidZero } from '@corral/protocol';
+import { zxidZero } from '@corral/protocol';
+import { SnapshotCancelled } from '../contract/effects.ts';
 import type { Host, SnapshotSource } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import type { SnapshotForm } from '../log/snapshot-writer.ts';
@@ -17,13 +18,6 @@ import { thresholdsOf } from '../base/thresholds.ts';
  */
 const snapCountMin = 100_000;
 const snapshotBytesPerTxn = 500;
-
-/** The history or the tree was replaced while a snapshot was pending. A new attempt can succeed. */
-export class SnapshotCancelled extends Error {
-  constructor(zxid: Zxid) {
-    super(`snapshot ${formatZxid(zxid)} cancelled: the server is synchronizing with a leader`);
-  }
-}
 
 /** A point-in-time snapshot that the caller reads in chunks while the state keeps changing. */
 export function snapshotOf(

@@ -165,14 +165,7 @@ export abstract class ReadView {
   data(node: number): Uint8Array | null {
     const length = this.dataLength(node);
     if (length <= 0) return length < 0 ? null : emptyBytes;
-    return this.nodes.slab.bytes(this.#dataAddress(node), length).slice();
-  }
-
-  /** For a node whose data is not empty. */
-  #dataAddress(node: number): number {
-    const address = this.nodes.get(node, int.dataAddress);
-    if (address === 0) throw new ValuesDropped();
-    return address;
+    return this.nodes.slab.bytes(dataAddressOf(this.nodes, node), length).slice();
   }
 
   /** Length of the node's data in bytes; -1 for null data. */
@@ -266,7 +259,7 @@ export abstract class ReadView {
   /** Writes a node's data as a Jute buffer, or its bytes [from, end). The length precedes the first of them. */
   writeData(node: number, to: JuteWriter, from = 0, end: number = this.dataLength(node)): void {
     if (from === 0) to.int(this.dataLength(node));
-    if (end > from) this.nodes.slab.write(this.#dataAddress(node), from, end, to);
+    if (end > from) this.nodes.slab.write(dataAddressOf(this.nodes, node), from, end, to);
   }
 
   /** The path as a text field, without its first `from` bytes. */
@@ -336,6 +329,13 @@ export function descendants(tree: ReadView, node: number): number {
     }
   }
   return count;
+}
+
+/** For a node whose data is not empty. */
+function dataAddressOf(nodes: NodeStore, node: number): number {
+  const address = nodes.get(node, int.dataAddress);
+  if (address === 0) throw new ValuesDropped();
+  return address;
 }
 
 function copyStat(nodes: NodeStore, node: number, to: SnapshotNode): SnapshotNode {
