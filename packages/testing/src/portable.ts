@@ -31,6 +31,7 @@ function withoutPorts(platform: Platform): PlatformWithPorts {
   return {
     coreOptions: (settings, incarnation) => platform.coreOptions(settings, incarnation),
     warn: (problem) => platform.warn(problem),
+    initialFiles: platform.initialFiles,
     portFor() {
       throw new Error('this platform has no TCP ports: use connect() of the server, or run this on Node');
     },

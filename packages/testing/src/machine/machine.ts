@@ -71,12 +71,13 @@ export class Machine {
   #shell: Shell | undefined;
   #deferred: InputBody[] = [];
 
-  constructor(host: MachineHost) {
+  constructor(host: MachineHost, files: Readonly<Record<string, Uint8Array>> = {}) {
     this.#host = host;
     this.#time = host.time;
     this.latency = new DiskLatency(host.time);
     // Write the `initialize` marker, so that the server treats its empty disk as new, not as data loss.
     this.#files.writeDurably(initializeFile, new Uint8Array(0));
+    for (const [name, bytes] of Object.entries(files)) this.#files.writeDurably(`${dataDir}/${name}`, bytes);
   }
 
   get isUp(): boolean {

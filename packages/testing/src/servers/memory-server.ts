@@ -29,7 +29,7 @@ export class MemoryServer extends BaseServer implements TestedServer {
     this.#parts = parts;
     this.sid = parts.sid;
     this.host = parts.host;
-    this.machine = new Machine({
+    const host: MachineHost = {
       time: world.time,
       options: parts.options,
       dial: parts.dial ?? (() => undefined),
@@ -40,7 +40,8 @@ export class MemoryServer extends BaseServer implements TestedServer {
         this.#ended();
         world.emit({ type: 'halted', server: this.sid, reason });
       },
-    });
+    };
+    this.machine = new Machine(host, world.platform.initialFiles);
     this.acceptor = new Acceptor(world.trafficOf(this.sid), openerOf(this.machine));
   }
 

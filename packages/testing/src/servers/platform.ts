@@ -18,6 +18,8 @@ export interface Platform {
   coreOptions(settings: FlatSettings, incarnation: { readonly sid: number; readonly startedAt: number }): CoreOptions;
   /** Reports sessions that were left open. */
   warn(problem: string): void;
+  /** @internal The files, by name, that each new in-memory disk has. */
+  readonly initialFiles?: Readonly<Record<string, Uint8Array>> | undefined;
 }
 
 /** Internal extension of `Platform` with TCP ports, which only Node provides. */

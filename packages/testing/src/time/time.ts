@@ -73,9 +73,7 @@ export class RealTime implements Time {
     return Date.now();
   }
   later(ms: number, task: () => void): () => void {
-    const timer = setTimeout(task, Math.max(0, ms));
-    if (typeof timer === 'object') timer.unref();
-    return () => clearTimeout(timer);
+    return systemClock.after(ms, task, 'released');
   }
   end(): void {
     this.#isOver = true;
