@@ -46,6 +46,7 @@ export type { Charset } from './admin/display.ts';
 export { readExpectedCzxid, writeExpectedCzxid } from './client/expected-czxid.ts';
 export { readMultiGuards, writeMultiGuards } from './client/multi-guards.ts';
 export type { MultiGuard } from './client/multi-guards.ts';
+export { anyVersion, conditionalSteps, farVersion, isNextVersion, unmatchableAclText } from './client/versions.ts';
 export { parseTraceparent, traceContext } from './client/trace-context.ts';
 export type { SpanIds } from './client/trace-context.ts';
 export { clientName, labelField, labelText, parseClientName } from './client/client-label.ts';

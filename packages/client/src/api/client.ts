@@ -13,7 +13,7 @@ import { getConfig, reconfig } from '../operations/reconfig.ts';
 import type { EnsembleConfiguration, MembershipChange } from '../operations/reconfig.ts';
 import { toCredential } from '../session/handshake.ts';
 import type { SessionState } from '../session/handshake.ts';
-import { deleteNode, setData } from '../operations/idempotent.ts';
+import { deleteNode, setData, setDataAt } from '../operations/idempotent.ts';
 import type { RepeatOptions } from '../operations/idempotent.ts';
 import type { ClientEvents, CloseOptions, ConnectLimits, StatusEvent } from '../connection/lifecycle.ts';
 import { makeCall } from '../calls/call.ts';
@@ -189,6 +189,8 @@ export class Client implements AsyncDisposable {
       requestBytesMax: this.#connection.options.requestBytesMax,
       queuesOffline: this.#connection.options.offlineQueue !== null || this.#defaults.policy?.alwaysQueue === true,
       deleteObservers,
+      setAt: async (path, data, version, options) =>
+        await setDataAt(this.#view, path, data, version, this.#repeated(this.#limited('set', options))),
       withPolicy: (policy) => new Client(this.#shared, this.#view.root, { ...this.#defaults, policy }),
     };
   }

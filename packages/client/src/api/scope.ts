@@ -1,10 +1,12 @@
 // The state that all scopes of a client share, and the defaults in which they differ.
 
-import type { CallPolicy } from '../connection/call-options.ts';
+import type { CallOptions, CallPolicy } from '../connection/call-options.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Background, Lifecycle } from '../connection/lifecycle.ts';
+import type { DataInput, Stat } from '../data/results.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { DeleteObserver } from '../operations/delete-observers.ts';
+import type { RepeatOptions } from '../operations/idempotent.ts';
 import type { WatchManager } from '../watches/watch-manager.ts';
 
 /** The state that a client shares with the clients derived from it by `scope`. */
@@ -37,10 +39,12 @@ export interface Defaults extends ScopeOptions {
   readonly policy?: CallPolicy | undefined;
 }
 
-/** Internal members for the recipes. */
+/** Internal members for the recipes and the CLI. */
 export interface RecipeSupport<Scope> {
   readonly requestBytesMax: number;
   readonly queuesOffline: boolean;
   readonly deleteObservers: Set<DeleteObserver>;
+  /** Like `set` with a version that was read, which may be -1. */
+  setAt(path: string, data: DataInput, version: number, options: RepeatOptions & CallOptions): Promise<Stat>;
   withPolicy(policy: CallPolicy): Scope;
 }

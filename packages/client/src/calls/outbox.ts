@@ -16,6 +16,9 @@ export interface Rejection {
 const xidMax = traceContext.firstXid - 1;
 const tracedXids = 2 ** 31 - traceContext.firstXid;
 
+export const xidAfter = (xid: number): number => (xid === xidMax ? 1 : xid + 1);
+export const tracedXid = (xid: number): number => traceContext.firstXid + (xid % tracedXids);
+
 export class Outbox {
   readonly #waiting = new Fifo<Call>();
   readonly #inFlight = new Fifo<Call>();
@@ -47,9 +50,9 @@ export class Outbox {
     for (let call = this.#waiting.shift(); call !== undefined; call = this.#waiting.shift()) {
       this.#waitingBytes -= call.frame.length;
       if (call.settled) continue;
-      this.#xid = this.#xid === xidMax ? 1 : this.#xid + 1;
+      this.#xid = xidAfter(this.#xid);
       const isMarked = marksTraced && call.traceparent !== undefined;
-      call.xid = isMarked ? traceContext.firstXid + (this.#xid % tracedXids) : this.#xid;
+      call.xid = isMarked ? tracedXid(this.#xid) : this.#xid;
       call.sentAt = now;
       setXid(call.frame, call.xid);
       this.#inFlight.push(call);

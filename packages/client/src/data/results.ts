@@ -1,6 +1,6 @@
 // Public result types and their conversion from wire records.
 
-import { decodeText, encodeText, perms, ProtocolError } from '@corral/protocol';
+import { anyVersion, decodeText, encodeText, perms, ProtocolError } from '@corral/protocol';
 import type { Acl as WireAcl, Stat as WireStat } from '@corral/protocol';
 
 /** Metadata of a node. */
@@ -149,7 +149,6 @@ export function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {
 
 const isInt32 = (value: number): boolean => (value | 0) === value;
 
-const anyVersion = -1;
 export function toWireVersion(version: Version): number {
   if (version === 'any') return anyVersion;
   // A version beyond 32 bits would be truncated on the wire, and could match the wrong version.

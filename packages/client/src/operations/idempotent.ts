@@ -1,6 +1,7 @@
 // Retries writes after a connection loss, and infers from the node's state whether the first attempt was committed.
 // This is opt-in: a retry may overwrite another client's write, or delete a node that was created again.
 
+import { anyVersion, isNextVersion } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
 import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
@@ -10,6 +11,7 @@ import { ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
 import { isAmbiguousLoss, stillAmbiguous } from './ambiguous-write.ts';
 import { announceDelete } from './delete-observers.ts';
+import { conditionalSetCall } from './multi.ts';
 import { setRequest, versionRequest } from './requests.ts';
 import type { VersionOptions } from './requests.ts';
 import { sharedTimeout } from './view.ts';
@@ -29,17 +31,38 @@ type WriteOptions = VersionOptions & RepeatOptions & SubmitOptions;
 export async function setData(view: View, path: string, data: DataInput, options: WriteOptions): Promise<Stat> {
   const request = setRequest(view.root, path, data, options);
   const call = makeCall('setData', { request, path, map: ({ stat }) => toStat(stat) });
+  return await submitSet(view, { call, path, data, version: request.version }, options);
+}
+
+/** Like `setData` with a version that was read, which may be -1. */
+export function setDataAt(
+  view: View,
+  path: string,
+  data: DataInput,
+  version: number,
+  options: RepeatOptions & SubmitOptions,
+): Promise<Stat> {
+  if (version !== anyVersion) return setData(view, path, data, amended(options, { version }));
+  return submitSet(view, { call: conditionalSetCall(view.root, path, data, version), path, data, version }, options);
+}
+
+interface EncodedSet {
+  readonly call: CallSpec<Stat>;
+  readonly path: string;
+  readonly data: DataInput;
+  readonly version: number;
+}
+
+async function submitSet(view: View, { call, path, data, version }: EncodedSet, options: WriteOptions): Promise<Stat> {
   if (options.idempotent !== true) return await view.connection.submit(call, options);
   const sent = copyOf(data);
   const wasOurs = async (error: unknown, limit: () => CallOptions): Promise<Stat | null> => {
     if (options.needsProof === true || !ZkError.is(error, 'BadVersion')) return null;
-    const { data: found, stat } = await view.connection.submit(readCall(request.path, path), {
+    const { data: found, stat } = await view.connection.submit(readCall(view.root.full(path), path), {
       ...limit(),
       alwaysQueue: true,
     });
-    // The znode version that the write would have produced. Versions are 32 bits and wrap around.
-    const next = (request.version + 1) | 0;
-    return stat.version === next && sameBytes(found, toBytes(sent)) ? stat : null;
+    return isNextVersion(version, stat.version) && sameBytes(found, toBytes(sent)) ? stat : null;
   };
   return await repeated(view, call, options, wasOurs);
 }

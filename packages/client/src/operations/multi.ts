@@ -1,14 +1,14 @@
 // Several operations in one request. A multi is a transaction; a multiRead returns a result or an error for every read.
 
-import { JuteWriter, errorCodes, errorName, ops, opcodes, records } from '@corral/protocol';
+import { JuteWriter, conditionalSteps, errorCodes, errorName, ops, opcodes, records } from '@corral/protocol';
 import type { OpName, OpRequest, OpRow, JuteReader } from '@corral/protocol';
 import { encodeFrame, encodedCall } from '../calls/call.ts';
 import type { Answer, CallSpec, EncodedReply } from '../calls/call.ts';
 import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
-import { toData, toNames, toStat } from '../data/results.ts';
+import { toBytes, toData, toNames, toStat } from '../data/results.ts';
 import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts';
 import type { Root } from '../data/chroot.ts';
-import { MultiError, serverError } from '../lib/errors.ts';
+import { MultiError, makeError, serverError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
 import { announceDelete } from './delete-observers.ts';
 import { checkMethod } from './method-options.ts';
@@ -26,6 +26,8 @@ interface Part {
   decode(from: JuteReader, answer: Answer): unknown;
   /** Fallback for servers before 3.5, whose create reply has no Stat. */
   readonly plain?: Part;
+  /** True if it only adds a condition. The caller gets no result for it. */
+  readonly isCondition?: boolean;
 }
 
 export type Submit = <T>(spec: CallSpec<T>, options: SubmitOptions) => Promise<T>;
@@ -37,6 +39,17 @@ function part<N extends OpName>(op: N, path: string, request: OpRequest<N>, deco
   const writer = new JuteWriter();
   (ops[op] as unknown as OpRow<OpRequest<N>>).request.write(writer, request);
   return { op, path, body: writer.detach(0), decode };
+}
+
+const readStat = (from: JuteReader): Stat => toStat(records.statRecord.read(from));
+
+/** Writes or deletes a node only if it still has a version that was read, which may be -1. */
+function conditionalParts(root: Root, op: 'setData' | 'delete', path: string, data: DataInput, read: number): Part[] {
+  return conditionalSteps(op, read).map((step) => {
+    const request = { path: root.full(path), data: toBytes(data), version: step.version };
+    const decode = step.op === 'setData' ? readStat : () => null;
+    return { ...part(step.op, path, request, decode), isCondition: step.op !== op };
+  });
 }
 
 function encodeParts(code: number, parts: readonly Part[]): Uint8Array {
@@ -84,7 +97,7 @@ export class Multi<Results extends unknown[] = []> {
   set(path: string, data: DataInput, options: VersionOptions = {}): Multi<[...Results, Stat]> {
     checkMethod('multi.set', options);
     const request = setRequest(this.#root, path, data, options);
-    return this.#add<Stat>(part('setData', path, request, (from) => toStat(records.statRecord.read(from))));
+    return this.#add<Stat>(part('setData', path, request, readStat));
   }
 
   /** Adds a check: the transaction fails unless the node exists and has this version. */
@@ -112,20 +125,31 @@ export class Multi<Results extends unknown[] = []> {
 
   async #send(options: CallOptions): Promise<Results> {
     const parts = [...this.#parts, ...this.#conditions];
-    const count = this.#parts.length;
     try {
-      return await this.#submit(multiCall<Results>(parts, count), options);
+      return await this.#submit(multiCall<Results>(parts), options);
     } catch (error) {
       const plain = parts.map((each) => each.plain ?? each);
       if (!isUnsupported(error) || plain.some(({ op }) => !plainOps.has(op))) throw error;
-      return await submitFallback({ submit: this.#submit }, multiCall<Results>(plain, count), options);
+      return await submitFallback({ submit: this.#submit }, multiCall<Results>(plain), options);
     }
   }
 
   /** @internal A check that comes last and has no result, so that the caller's operations keep their indexes. */
   onlyIf(path: string, version: Version): this {
-    this.#conditions.push(part('check', path, versionRequest(this.#root, path, version), () => null));
+    const check = part('check', path, versionRequest(this.#root, path, version), () => null);
+    this.#conditions.push({ ...check, isCondition: true });
     return this;
+  }
+
+  /** @internal Like `set` with a version that was read, which may be -1. */
+  setAt(path: string, data: DataInput, version: number): Multi<[...Results, Stat]> {
+    return this.#add<Stat>(...conditionalParts(this.#root, 'setData', path, data, version));
+  }
+
+  /** @internal Like `delete` with a version that was read, which may be -1. */
+  deleteAt(path: string, version: number): Multi<[...Results, null]> {
+    this.#deleted.push(this.#root.full(path));
+    return this.#add<null>(...conditionalParts(this.#root, 'delete', path, null, version));
   }
 
   /** @internal Sends a transaction that the CLI has encoded, with full paths, in place of the added operations. */
@@ -133,20 +157,35 @@ export class Multi<Results extends unknown[] = []> {
     return this.#submit(encodedCall(op, path, body), options);
   }
 
-  #add<R>(added: Part): Multi<[...Results, R]> {
-    this.#parts.push(added);
+  #add<R>(...added: Part[]): Multi<[...Results, R]> {
+    this.#parts.push(...added);
     return this as unknown as Multi<[...Results, R]>;
   }
 }
 
-const multiCall = <Results>(parts: readonly Part[], resultCount = parts.length): CallSpec<Results> => ({
+const multiCall = <Results>(parts: readonly Part[]): CallSpec<Results> => ({
   op: 'multi',
   path: null,
   frame: encodeParts(opcodes.multi, parts),
-  decode: (from, answer) => decodeMulti(from, parts, answer).slice(0, resultCount) as Results,
+  decode: (from, answer) =>
+    decodeMulti(from, parts, answer).filter((_, at) => parts[at].isCondition !== true) as Results,
   repeatable: false,
   watcher: null,
 });
+
+/** A `set` at a version that takes several operations to require. It has the result and the errors of a single one. */
+export function conditionalSetCall(root: Root, path: string, data: DataInput, version: number): CallSpec<Stat> {
+  const call = multiCall<[Stat]>(conditionalParts(root, 'setData', path, data, version));
+  const decode = (from: JuteReader, answer: Answer): Stat => {
+    try {
+      return call.decode(from, answer)[0];
+    } catch (error) {
+      if (!(error instanceof MultiError)) throw error;
+      throw makeError(error.code, { op: 'setData', path, expected: version });
+    }
+  };
+  return { ...call, path, decode };
+}
 
 /** Keeper's recursive delete of at most `limit` nodes. The check makes it fail if the node is already gone. */
 export function removeRecursiveCall(root: Root, path: string, limit: number): CallSpec<unknown[]> {

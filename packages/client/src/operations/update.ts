@@ -4,7 +4,7 @@ import type { CallOptions } from '../connection/call-options.ts';
 import type { Codec } from '../data/codec.ts';
 import type { Data, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
-import { setData } from './idempotent.ts';
+import { setDataAt } from './idempotent.ts';
 import type { RepeatOptions } from './idempotent.ts';
 import { getValue } from './reads.ts';
 import { sharedTimeout } from './view.ts';
@@ -36,8 +36,8 @@ export async function update<T>(
     const { data: before, stat } = await getValue(view, path, codec, limit());
     const data = await change(before, stat);
     try {
-      const written = { version: stat.version, idempotent: true, needsProof };
-      return { data, hasData: true, stat: await setData(view, path, codec.encode(data), { ...limit(), ...written }) };
+      const repeating = { ...limit(), idempotent: true, needsProof };
+      return { data, hasData: true, stat: await setDataAt(view, path, codec.encode(data), stat.version, repeating) };
     } catch (error) {
       // Retry only if the write definitely failed; otherwise the change could be applied twice.
       const overtaken = ZkError.is(error, 'BadVersion') && !error.ambiguous;
