@@ -22,6 +22,7 @@ import { withRetries, withoutTimeout } from '../kernel/scopes.ts';
 import { inOrder } from '../kernel/sequence.ts';
 import { withOutageTimeout } from '../kernel/timeouts.ts';
 import { isAmbiguous, isRace, wasNotApplied } from '../kernel/transient.ts';
+import { setAt, uncheckableVersion } from '../kernel/versions.ts';
 import type { LineOptions } from '../kernel/wait-queue.ts';
 import { Waiter, abortable } from '../kernel/waiter.ts';
 
@@ -128,6 +129,12 @@ export class DoubleBarrier {
     for (;;) {
       try {
         const { data, stat } = await zk.get(this.path, { signal });
+        if (stat.version === uncheckableVersion) {
+          // Opening a round checks the version.
+          const rewrite = () => setAt(zk, this.path, data, { version: stat.version, signal });
+          await this.#ignoring(['BadVersion'], rewrite, signal);
+          continue;
+        }
         const number = Number(new TextDecoder().decode(data) || '0');
         const path = join(this.path, String(number));
         return { number, version: stat.version, path, members: join(path, 'm') };

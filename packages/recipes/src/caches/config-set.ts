@@ -15,6 +15,7 @@ import type { RunOptions } from '../kernel/stop.ts';
 import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { isAmbiguous } from '../kernel/transient.ts';
+import { addSetAt, uncheckableVersion } from '../kernel/versions.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 
@@ -82,9 +83,10 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
       const tx = this.#zk.multi();
       this.#names.forEach((name, at) => {
         const { path, codec } = this.#parts[name];
-        const { version } = read[at].stat;
-        if (Object.hasOwn(changed, name)) tx.set(path, codec.encode(changed[name]), { version });
-        else tx.check(path, version);
+        const { data, hasData, stat } = read[at];
+        if (Object.hasOwn(changed, name)) addSetAt(tx, path, codec.encode(changed[name]), stat.version);
+        else if (stat.version === uncheckableVersion) addSetAt(tx, path, hasData ? data : null, stat.version);
+        else tx.check(path, stat.version);
       });
       try {
         await tx.commit({ signal });

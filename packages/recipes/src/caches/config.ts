@@ -16,6 +16,7 @@ import type { RunOptions } from '../kernel/stop.ts';
 import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { isAmbiguous, isTransient } from '../kernel/transient.ts';
+import { setAt } from '../kernel/versions.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 
@@ -94,7 +95,7 @@ export class Config<T> implements AsyncDisposable {
       );
       try {
         const { version } = stat;
-        await this.#zk.set(this.path, this.#codec.encode(next), { version, idempotent: true, signal });
+        await setAt(this.#zk, this.path, this.#codec.encode(next), { version, idempotent: true, signal });
         this.#task.wake();
         return next;
       } catch (error) {

@@ -16,6 +16,7 @@ import { warn } from '../kernel/report.ts';
 import { withRetries } from '../kernel/scopes.ts';
 import { timedOut, withOutageTimeout } from '../kernel/timeouts.ts';
 import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
+import { addSetAt, uncheckableVersion } from '../kernel/versions.ts';
 import { pause } from '../kernel/waiter.ts';
 import { lock, whileHeld } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
@@ -68,8 +69,6 @@ interface Read {
 
 const defaultAttempts = 5;
 const racePauseMs = 10;
-/** A node version that compare-and-set cannot check, because -1 means "any version" on the wire. */
-const unmatchable = -1;
 
 const known: Checks<CounterOptions> = {
   ...aclChecks,
@@ -168,7 +167,8 @@ export class Counter {
     const settled = resolveAmbiguous(ambiguousWrites, read);
     if (settled !== null) return settled;
     if (read === null) return await this.#create(signal);
-    if (read.version === unmatchable && held === null) return 'locked';
+    // Earlier releases write without a condition at this version, and rely on the lock.
+    if (read.version === uncheckableVersion && held === null) return 'locked';
     const change = { before: read.value, after: next(read.value) };
     const mark = newMark(this.#zk, read.version);
     try {
@@ -187,10 +187,10 @@ export class Counter {
   #write({ version, marks, marksVersion }: Read, value: bigint, mark: Mark, held: HeldLock | null): Multi<unknown[]> {
     const data = encodeCounter(this.#format, value);
     const more = encodeMarks(addMark(marks, mark));
-    const tx = this.#zk.multi().set(this.path, data, version === unmatchable ? {} : { version });
+    const tx = addSetAt(this.#zk.multi(), this.path, data, version);
     if (marksVersion === null) tx.create(this.#marks, more, { acl: this.#acl });
-    else tx.set(this.#marks, more, { version: marksVersion });
-    return version === unmatchable ? held!.guard(tx) : tx;
+    else addSetAt(tx, this.#marks, more, marksVersion);
+    return version === uncheckableVersion ? held!.guard(tx) : tx;
   }
 
   async #read(isInDoubt: boolean, signal?: AbortSignal): Promise<Read | null> {

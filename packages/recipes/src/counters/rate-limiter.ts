@@ -13,6 +13,7 @@ import { ServerTime } from '../kernel/server-time.ts';
 import { SharedState } from '../kernel/shared-state.ts';
 import { storedFields } from '../kernel/stored-json.ts';
 import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
+import { setAt } from '../kernel/versions.ts';
 import { Waiter, abortable } from '../kernel/waiter.ts';
 
 /** Options of a rate limiter. */
@@ -191,7 +192,7 @@ export class RateLimiter implements AsyncDisposable {
       const data = JSON.stringify({ tokens: Math.min(tokens, this.#options.limit), at: read.bucket.at });
       try {
         const { acl = 'open' } = this.#options;
-        if (read.version !== null) await this.#zk.set(this.path, data, { version: read.version, signal });
+        if (read.version !== null) await setAt(this.#zk, this.path, data, { version: read.version, signal });
         else await this.#zk.create(this.path, data, { acl, parents: 'container', parentsAcl: acl, signal });
         return;
       } catch (error) {

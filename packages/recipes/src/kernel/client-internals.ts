@@ -1,6 +1,6 @@
 // The internal members of the client that recipes use. The client's declarations omit them.
 
-import type { Client, Multi } from '@corral/client/core';
+import type { CallOptions, Client, DataInput, Multi, RepeatOptions, Stat } from '@corral/client/core';
 
 /** See `CallPolicy` in the client. */
 interface CallPolicy {
@@ -12,6 +12,7 @@ interface CallPolicy {
 interface ClientInternals {
   readonly requestBytesMax: number;
   readonly queuesOffline: boolean;
+  setAt(path: string, data: DataInput, version: number, options: RepeatOptions & CallOptions): Promise<Stat>;
   withPolicy(policy: CallPolicy): Client;
   readonly deleteObservers: Set<(paths: readonly string[], outcome: Promise<unknown>) => void>;
 }

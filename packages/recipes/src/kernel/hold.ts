@@ -308,7 +308,7 @@ export class Hold implements AsyncDisposable {
         this.#checksPending--;
         if (!this.#owner.owns(stat)) this.#missing();
         // The node's data has changed, possibly before the first watch was set.
-        else if (path === this.path && stat?.version !== 0) this.#onChange?.();
+        else if (path === this.path && stat?.mzxid !== stat?.czxid) this.#onChange?.();
       },
       (error: unknown) => {
         // A waiter keeps its place, because a listing will show whether its node exists.

@@ -1,8 +1,19 @@
 // Ordering of sequential nodes. The sequence number is the parent's counter, a signed 32-bit integer that can wrap from
 // 2147483647 to -2147483648. So nodes are compared by the wrapped difference, not by text or value.
 
-/** A parent's sequence counter can get stuck at this value. Later children then share a number and have no order. */
+import type { Stat } from '@corral/client/core';
+
+/** A parent's counter stays at this value, except in old releases of ZooKeeper, where it wraps. */
 export const sequenceMax = 2 ** 31 - 1;
+
+/**
+ * True if other children of the parent may have this number too. A counter at its end gives out `sequenceMax`. While
+ * creates overlap, as in a multi, it counts on from -2^31, and afterwards it falls back.
+ */
+export const mayRepeat = (sequence: number): boolean => sequence === sequenceMax || sequence < -(2 ** 30);
+
+/** The unique numbers that a parent has left. The `cversion` of a Stat counts both creates and deletes. */
+export const numbersLeft = ({ cversion, numChildren }: Stat): number => sequenceMax - ((cversion + numChildren) >>> 1);
 
 /** The sequence number after the last `base` in a name; null if the name has another format. */
 export function sequenceOf(name: string, base: string): number | null {

@@ -15,8 +15,9 @@ import { abandon, createOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
 import type { AclOption } from './parents.ts';
 import { join } from './paths.ts';
+import { retry } from './retry.ts';
 import { withoutTimeout } from './scopes.ts';
-import { inOrder, lastBefore, sequenceMax, sequenceOf } from './sequence.ts';
+import { inOrder, lastBefore, mayRepeat, numbersLeft, sequenceMax, sequenceOf } from './sequence.ts';
 import type { Ranked } from './sequence.ts';
 import { anchorAt, hasAnchor, sharedListing } from './shared-listing.ts';
 import { Waiter, abortable } from './waiter.ts';
@@ -114,13 +115,25 @@ async function enter<H extends Hold>(
   // If it fails, `findPosition` lists again.
   let listing = sharesListing ? null : namesIn(zk, dir, signal).catch(() => []);
   const own = await creating;
-  if (sequenceOf(own.name, names.own) === sequenceMax) {
-    abandon(zk, own);
-    throw new Error(`${dir}: its sequence numbers are used up; delete it while it has no contenders to reset them`);
+  const sequence = sequenceOf(own.name, names.own)!;
+  if (mayRepeat(sequence)) {
+    await throwIfUsedUp(zk, dir, sequence, signal).catch((error: unknown) => {
+      abandon(zk, own);
+      throw error;
+    });
   }
   listing ??= sharedListing(withoutTimeout(zk), keyOf(spec), own, signal);
   const position = findPosition(withoutTimeout(zk), spec, own, listing, signal);
   return { own, hold: hold(zk, own), position };
+}
+
+/** Two contenders with one number would both acquire. A negative number is unique only if the counter has wrapped. */
+async function throwIfUsedUp(zk: Client, dir: string, sequence: number, signal?: AbortSignal): Promise<void> {
+  if (sequence !== sequenceMax) {
+    const parent = await retry(zk, () => zk.exists(dir, { signal }), signal);
+    if (parent === null || numbersLeft(parent) > 0) return;
+  }
+  throw new Error(`${dir}: its sequence numbers are used up; delete it while it has no contenders to reset them`);
 }
 
 /** Waits until no contender blocks us. Returns false if the session expired. */

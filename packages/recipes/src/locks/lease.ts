@@ -22,6 +22,7 @@ import { withRetries } from '../kernel/scopes.ts';
 import { ServerTime } from '../kernel/server-time.ts';
 import { storedFields } from '../kernel/stored-json.ts';
 import { isAmbiguous, isLostRace } from '../kernel/transient.ts';
+import { setAt, uncheckableVersion } from '../kernel/versions.ts';
 import { abortable, linkedTo } from '../kernel/waiter.ts';
 
 /** Options of a lease. */
@@ -186,6 +187,8 @@ export class Lease {
       const sentAt = this.#zk.clock.now();
       try {
         const stat = await this.#write(read, data, signal);
+        // `guard` must be able to check the version, so renew the lease at once.
+        if (stat.version === uncheckableVersion) continue;
         const marker = await this.#mark(stat, signal).catch((error: unknown) => {
           // An ACL may allow only the lease's own node. Its version then guards alone.
           if (ZkError.is(error, 'NoAuth')) return null;
@@ -229,7 +232,7 @@ export class Lease {
 
   async #write(read: Read | null, data: string, signal: AbortSignal | undefined): Promise<Stat> {
     const { acl = 'open' } = this.#options;
-    if (read !== null) return await this.#zk.set(this.path, data, { version: read.stat.version, signal });
+    if (read !== null) return await setAt(this.#zk, this.path, data, { version: read.stat.version, signal });
     return (await this.#zk.create(this.path, data, { acl, parents: 'container', parentsAcl: acl, signal })).stat;
   }
 

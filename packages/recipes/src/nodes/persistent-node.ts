@@ -15,6 +15,7 @@ import { nameOf, parentOf } from '../kernel/paths.ts';
 import { withoutTimeout } from '../kernel/scopes.ts';
 import { withOutageTimeout } from '../kernel/timeouts.ts';
 import { isRace, isTransient } from '../kernel/transient.ts';
+import { addDeleteAt } from '../kernel/versions.ts';
 import type { Waiter } from '../kernel/waiter.ts';
 import { NodeData } from './node-data.ts';
 
@@ -203,7 +204,7 @@ export class PersistentNode<T = never> implements AsyncDisposable {
 
   async #replace({ version }: Stat, signal: AbortSignal): Promise<void> {
     const { acl = 'open' } = this.#options;
-    const tx = this.#zk.multi().delete(this.#path, { version });
+    const tx = addDeleteAt(this.#zk.multi(), this.#path, version);
     await this.#write(signal, async (data) => {
       const [, { stat }] = await tx.create(this.#path, data, { mode: 'ephemeral', acl }).commit({ signal });
       this.#sessions.add(stat.ephemeralOwner);

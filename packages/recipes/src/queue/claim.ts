@@ -2,7 +2,7 @@
 // version identifies the delivery.
 
 import { ZkError } from '@corral/client/core';
-import type { Acl, AclName, Client, Data, Multi } from '@corral/client/core';
+import type { Acl, AclName, Client, Data, Multi, Stat } from '@corral/client/core';
 import { Backoff } from '../kernel/backoff.ts';
 import type { RetryOptions } from '../kernel/backoff.ts';
 import { LostError } from '../kernel/errors.ts';
@@ -15,6 +15,7 @@ import type { OwnNode } from '../kernel/own-node.ts';
 import { join, parentOf } from '../kernel/paths.ts';
 import type { ServerTime } from '../kernel/server-time.ts';
 import { isAmbiguous, isTransient } from '../kernel/transient.ts';
+import { addDeleteAt, addSetAt, uncheckableVersion } from '../kernel/versions.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { decodeEnvelope, encodeEnvelope, itemBase, keyName, parseItem } from './item.ts';
 import type { Envelope } from './item.ts';
@@ -221,34 +222,48 @@ export async function claimItem(
     return null;
   }
   const envelope = { ...stored, attempts: stored.attempts + 1 };
-  const own = await createClaim(context, { dir, name, version, envelope });
-  if (own === null) return null;
-  const claim = new Claim(context, { dir, name, version: (version + 1) | 0, envelope }, own);
+  const created = await createClaim(context, { dir, name, version, envelope });
+  if (created === null) return null;
+  const claim = new Claim(context, { dir, name, version: created.version, envelope }, created.own);
   if (claim.hold.confirmSeen()) return claim;
   claim.drop();
   return null;
 }
 
+interface CreatedClaim {
+  readonly own: OwnNode;
+  /** The version of the item after the claim. It is never -1, because `guard` checks it. */
+  readonly version: number;
+}
+
 async function createClaim(
   { zk, acl, layout }: QueueContext,
   { dir, name, version, envelope }: StoredItem,
-): Promise<OwnNode | null> {
+): Promise<CreatedClaim | null> {
   const path = join(layout.taken, name);
+  const itemPath = join(dir, name);
   const id = zk.clock.uuid();
   const pin = zk.session?.id;
   if (pin === undefined) return null;
   const tx = zk.multi().create(path, id, { mode: 'ephemeral', acl });
+  const writesTwice = version + 1 === uncheckableVersion;
+  if (writesTwice) tx.set(itemPath, '', { version }).set(itemPath, encodeEnvelope(envelope));
+  else addSetAt(tx, itemPath, encodeEnvelope(envelope), version);
   try {
-    const [{ stat }] = await tx.set(join(dir, name), encodeEnvelope(envelope), { version }).commit({ pin });
-    return ownNode(layout.taken, name, stat);
+    const results = await tx.commit({ pin });
+    const written = (results as unknown[]).at(-1) as Stat;
+    return { own: ownNode(layout.taken, name, results[0].stat), version: written.version };
   } catch (error) {
     if (!isAmbiguous(error)) throw error;
   }
-  let found: OwnNode | null = null;
+  let found: CreatedClaim | null = null;
   await repeatWhileOurs(zk, async () => {
     await zk.sync(layout.taken, { pin });
     const { data, stat } = await zk.get(path, { pin });
-    if (new TextDecoder().decode(data) === id) found = ownNode(layout.taken, name, stat);
+    if (new TextDecoder().decode(data) !== id) return;
+    // Only some servers skip -1, so the outcome of two writes must be read.
+    const written = writesTwice ? ((await zk.exists(itemPath, { pin }))?.version ?? 0) : (version + 1) | 0;
+    found = { own: ownNode(layout.taken, name, stat), version: written };
   });
   return found;
 }
@@ -263,7 +278,7 @@ function removeItem(
   { dir, name, version, envelope, lacksKeyNode = false }: StoredItem,
 ): Multi<unknown[]> {
   if (envelope.key !== null && !lacksKeyNode) tx.delete(join(layout.keys, keyName(envelope.key)));
-  return tx.delete(join(dir, name), { version });
+  return addDeleteAt(tx, join(dir, name), version);
 }
 
 const moveToDeadLetters = (tx: Multi, context: QueueContext, item: StoredItem): Multi<unknown[]> =>

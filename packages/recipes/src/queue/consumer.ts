@@ -12,6 +12,7 @@ import { Backlog } from './backlog.ts';
 import type { Candidate } from './backlog.ts';
 import { claimItem } from './claim.ts';
 import type { Claim, QueueContext } from './claim.ts';
+import { readCzxids } from './order.ts';
 
 /** To reduce conflicts, each competing consumer picks a random one of at most this many due items. */
 const spreadMax = 100;
@@ -65,6 +66,7 @@ export class Consumer implements AsyncDisposable {
       this.#stopTimer();
       // Reading the server time costs a write, so do it only if an item is delayed.
       if (this.#backlog.nextDue !== undefined) await this.#advance();
+      if (this.#backlog.hasUnordered) await this.#order();
       const picked = this.#backlog.pick(1 + Math.floor(this.#contention), this.#context.zk.clock.random());
       if (picked === undefined) continue;
       this.#claiming.add(picked.item.name);
@@ -121,6 +123,11 @@ export class Consumer implements AsyncDisposable {
     this.#backlog.advance(now);
     const { nextDue } = this.#backlog;
     if (nextDue !== undefined) this.#stopTimer = this.#waiter.notifyAfter(Math.ceil(nextDue - now));
+  }
+
+  async #order(): Promise<void> {
+    const { signal } = this.#waiter;
+    await this.#backlog.order((items) => readCzxids(this.#context.zk, items, signal));
   }
 
   /** The parent of an item that exists and is unclaimed, as far as the watches have shown. */

@@ -2,12 +2,13 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
-import { namesIn } from '../kernel/children.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join, nameOf } from '../kernel/paths.ts';
 import { retry } from '../kernel/retry.ts';
 import { isAmbiguous } from '../kernel/transient.ts';
-import { compareItems, decodeEnvelope, encodeEnvelope, parseItem } from './item.ts';
+import { addDeleteAt } from '../kernel/versions.ts';
+import { decodeEnvelope, encodeEnvelope } from './item.ts';
+import { listInOrder } from './order.ts';
 import { decodeOrNull } from './peek.ts';
 
 /** An item that was delivered too often without being acknowledged. */
@@ -24,8 +25,7 @@ export interface DeadLetter<T> {
 
 /** Names of the dead letters, in the order of the queue. */
 export async function deadNames(zk: Client, dir: string, signal?: AbortSignal): Promise<string[]> {
-  const items = (await namesIn(zk, dir, signal)).flatMap((name) => parseItem(name) ?? []);
-  return items.sort(compareItems).map(({ name }) => name);
+  return (await listInOrder(zk, [dir], signal)).map(({ item }) => item.name);
 }
 
 export async function readDeadLetters<T>(
@@ -56,10 +56,7 @@ export async function reviveDeadLetter(
 ): Promise<void> {
   const { data, stat } = await zk.get(path, { signal });
   const fresh = encodeEnvelope({ ...decodeEnvelope(data), attempts: 0, key: null, error: null });
-  const tx = zk
-    .multi()
-    .delete(path, { version: stat.version })
-    .create(join(dir, nameOf(path)), fresh, { acl });
+  const tx = addDeleteAt(zk.multi(), path, stat.version).create(join(dir, nameOf(path)), fresh, { acl });
   let isInDoubt = false;
   const commit = (): Promise<unknown> =>
     tx.commit({ signal }).catch((error: unknown) => {

@@ -42,10 +42,6 @@ export function parseItem(name: string): ItemName | null {
   return { name, priority: Number(match[1]), due: Number(match[2]), sequence: Number(match[3]) | 0 };
 }
 
-/** Orders due items by priority, then by sequence number. */
-export const compareItems = (a: ItemName, b: ItemName): number =>
-  a.priority - b.priority || (a.sequence - b.sequence) | 0;
-
 export function encodeEnvelope({ attempts, key, error, payload }: Envelope): Uint8Array {
   const head = encoder.encode(JSON.stringify({ attempts, key: key ?? undefined, error: error ?? undefined }));
   const bytes = new Uint8Array(head.length + 1 + payload.length);

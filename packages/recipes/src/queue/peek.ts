@@ -4,9 +4,9 @@ import { ZkError } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
 import { namesIn } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
-import { compareItems, decodeEnvelope, parseItem } from './item.ts';
-import type { ItemName } from './item.ts';
+import { decodeEnvelope } from './item.ts';
 import type { QueueLayout } from './layout.ts';
+import { listInOrder } from './order.ts';
 
 /** An item in a queue, as `peek` returns it. */
 export interface WaitingItem<T> {
@@ -32,14 +32,7 @@ export async function waitingItems<T>(
   signal?: AbortSignal,
 ): Promise<WaitingItem<T>[]> {
   const taken = new Set(await namesIn(zk, layout.taken, signal));
-  const found: { readonly dir: string; readonly item: ItemName }[] = [];
-  for (const dir of layout.items) {
-    for (const name of await namesIn(zk, dir, signal)) {
-      const item = parseItem(name);
-      if (item !== null) found.push({ dir, item });
-    }
-  }
-  found.sort((a, b) => compareItems(a.item, b.item));
+  const found = await listInOrder(zk, layout.items, signal);
   const items: WaitingItem<T>[] = [];
   for (const { dir, item } of found) {
     if (items.length >= limit) break;

@@ -146,8 +146,12 @@ class Producer implements Disposable {
       return false;
     }
     const { version, czxid } = receipt.stat;
-    const commits = (version - (this.#confirmed?.czxid === czxid ? this.#confirmed.version : 0)) | 0;
-    if (last > number && commits !== [...this.#unconfirmed].filter((each) => each <= last).length) throw ambiguous;
+    if (last === number) return true;
+    const before = this.#confirmed?.czxid === czxid ? this.#confirmed.version : 0;
+    // Some servers skip version -1, which would count as one more commit.
+    if (before < -1 && version >= 0) throw ambiguous;
+    const commits = (version - before) | 0;
+    if (commits !== [...this.#unconfirmed].filter((each) => each <= last).length) throw ambiguous;
     return true;
   }
 

@@ -32,6 +32,7 @@ import { checkItemSizes } from './item-size.ts';
 import { encodeEnvelope, isPriority, itemBase, keyName, parseItem } from './item.ts';
 import { QueueLayout } from './layout.ts';
 import type { Message } from './message.ts';
+import { warnIfUsedUp } from './order.ts';
 import { waitingItems } from './peek.ts';
 import type { WaitingItem } from './peek.ts';
 import { commitPut } from './producer.ts';
@@ -322,9 +323,11 @@ export class Queue<T> {
     const { items } = this.#layout;
     const dir = items[Math.floor(this.#zk.clock.random() * items.length)];
     const max = this.#options.maxItems ?? defaults.maxItems;
-    const waiting = (await this.#zk.exists(dir, { signal }))?.numChildren ?? 0;
+    const parent = await this.#zk.exists(dir, { signal });
+    const waiting = parent?.numChildren ?? 0;
     if (waiting + count > max)
       throw new QueueFullError(`cannot add ${count} item(s): ${dir} has ${waiting}, and maxItems is ${max}`);
+    if (parent !== null) warnIfUsedUp(this.#zk, dir, parent, count);
     return dir;
   }
 }

@@ -6,6 +6,15 @@ import type { TestServer } from '@corral/testing';
 
 export const sessionTimeout = 10_000;
 
+interface Tree {
+  readonly lastZxid: number;
+  readonly digest: { settle(): void };
+  apply(header: object, txn: object): void;
+}
+interface ServerInternals {
+  readonly engine: { inspect(): { readonly state: { readonly tree: Tree } } };
+}
+
 export class Stage implements AsyncDisposable {
   readonly server: TestServer;
   /** The client whose requests get the faults. */
@@ -59,6 +68,15 @@ export class Stage implements AsyncDisposable {
     return Object.keys(this.server.dump())
       .filter((each) => each.startsWith(`${path}/`))
       .map((each) => each.slice(path.length + 1));
+  }
+
+  /** Gives a node a data version that a test could not reach by writing. */
+  setVersion(path: string, version: number): void {
+    const { tree } = (this.server as unknown as ServerInternals).engine.inspect().state;
+    const data = new TextEncoder().encode(this.text(path) ?? '');
+    const header = { clientId: 0n, cxid: 0, zxid: tree.lastZxid, time: this.server.clock.wall() };
+    tree.apply(header, { kind: 'setData', code: 5, path, data, version });
+    tree.digest.settle();
   }
 
   text(path: string): string | null {
