@@ -55,7 +55,7 @@ type Parsed<R, P extends Part> = R extends Record<P, infer S extends z.ZodType> 
 export type RouteInput<N extends RouteName> = Sent<Routes[N], 'params'> &
   Sent<Routes[N], 'query'> &
   Sent<Routes[N], 'body'> &
-  (Routes[N] extends { conditional: true } ? { ifMatch?: number | string } : unknown);
+  (Routes[N] extends { conditional: true } | { tagged: true } ? { ifMatch?: number | string } : unknown);
 
 /** The request as a handler gets it: checked, with defaults filled in. */
 export type RouteRequest<N extends RouteName> = { readonly [P in Part]: Parsed<Routes[N], P> } & Preconditions;

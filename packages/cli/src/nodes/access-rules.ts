@@ -4,7 +4,7 @@ import { ZkError } from '@corral/client';
 import type { ZkErrorCode } from '@corral/client';
 import { AccessError, accessPath, accessSeal, parseAccess } from '@corral/core';
 import type { AccessDocument, AccessRole, Identity } from '@corral/core';
-import { encodeText } from '@corral/protocol';
+import { anyVersion, encodeText } from '@corral/protocol';
 import { parseJson } from '@corral/shell/json';
 import type { Task } from '../connection/with-client.ts';
 import { CodedError, UsageError } from '../lib/exit-codes.ts';
@@ -56,6 +56,9 @@ export async function changeRules(task: Task, change: Change): Promise<AccessDoc
   const { client, call } = task;
   for (;;) {
     const { document, version } = await readRules(task);
+    // No multi may contain the rules, so they have no conditional write at this version.
+    if (version === anyVersion)
+      throw new Error(`${accessPath} is at version -1, which no request can require; rewrite it once with corral set`);
     const next = change(document);
     const data = encodeRules(next);
     try {

@@ -2,6 +2,7 @@
 
 import { ZkError } from '@corral/client';
 import type { Acl, AclName, Client, ZkErrorCode } from '@corral/client';
+import { farVersion } from '@corral/protocol';
 import type { Task } from '../connection/with-client.ts';
 import { absolutePath } from './subtree.ts';
 import type { CopiedNode } from './subtree.ts';
@@ -44,14 +45,18 @@ export function throwUnchanged(error: unknown): never {
   throw error;
 }
 
-/** Tries setACL with a version that never matches: servers check the version only after the ACL and the permission. */
+/** Tries setACL with a version that does not match: servers check the version only after the ACL and the permission. */
 export async function errorOfSetAcl(
   { client, call }: Task,
   path: string,
   acl: AclName | readonly Acl[],
 ): Promise<ZkErrorCode | undefined> {
   try {
-    await client.setAcl(path, acl, { version: -2, ...call });
+    // Without the permission to read the ACL, setACL fails too.
+    const present = await client.getAcl(path, call).catch((error: unknown) => {
+      if (!ZkError.is(error, 'NoAuth') && !ZkError.is(error, 'NoNode')) throw error;
+    });
+    await client.setAcl(path, acl, { version: farVersion(present?.stat.aversion ?? 0), ...call });
   } catch (error) {
     if (!ZkError.is(error)) throw error;
     if (error.code !== 'BadVersion') return error.code;

@@ -114,7 +114,9 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
   const stop = useUnmountSignal();
   const remove = async () => {
     if (!isLeaf) {
-      await api('POST /multi', { body: { ops: [{ op: 'check', path, version: stat.version }] } });
+      // A `check` would pass if the version is -1.
+      await api('POST /sync');
+      await api('GET /node', { query: { path }, ifMatch: tagOf(stat) }, stop);
       await empty(path, stop, (count) => setDeleted((before) => before + count));
     }
     await api('DELETE /node', { query: { path }, ifMatch: tagOf(stat) }, stop);

@@ -9,6 +9,7 @@ import { runScript } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, hasCode } from '../../lib/exit-codes.ts';
 import { checkSize, plainWrite } from '../../nodes/request-size.ts';
+import { setAt } from '../../nodes/set-at.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';
@@ -83,7 +84,7 @@ async function put(
 ): Promise<void> {
   try {
     await checkSize({ client, call }, plainWrite('setData', path, data));
-    const written = await client.set(path, data, { version, ...call });
+    const written = await setAt({ client, call }, path, data, version);
     context.stderr.write(`${path} has version ${written.version} now\n`);
   } catch (error) {
     // Keep the editor's temporary file after a failed write, so that the edit is not lost.

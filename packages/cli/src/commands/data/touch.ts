@@ -3,6 +3,7 @@ import type { Context } from '../../lib/context.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
 import { printJson, statJson } from '../../lib/output.ts';
 import { checkSize, plainWrite } from '../../nodes/request-size.ts';
+import { setAt } from '../../nodes/set-at.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';
@@ -28,7 +29,7 @@ async function touch({ client, call }: Task, path: string, parents: boolean) {
       const found = await client.get(path, call);
       const data = found.hasData ? found.data : null;
       await checkSize({ client, call }, plainWrite('setData', path, found.data));
-      return await client.set(path, data, { version: found.stat.version, ...call });
+      return await setAt({ client, call }, path, data, found.stat.version);
     } catch (error) {
       if (hasCode(error, 'BadVersion')) continue;
       if (!hasCode(error, 'NoNode')) throw error;

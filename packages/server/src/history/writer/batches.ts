@@ -2,7 +2,7 @@
 // client ever sees the parent with a lower one.
 
 import { accessPath } from '@corral/core/storage';
-import { limits, parentPath } from '@corral/protocol';
+import { anyVersion, limits, parentPath } from '@corral/protocol';
 import { restoreChecks } from '../nodes.ts';
 import { inTurns } from './goal.ts';
 import { unreadable } from './live-tree.ts';
@@ -51,10 +51,11 @@ export const numbersIn = (batch: Batch): number =>
 const isLong = ({ advance }: Operation): boolean => advance?.method === 'closed' || advance?.method === 'open';
 
 /** An upper bound of an operation's size. */
-export const sizeOf = ({ path, node: { data, acl }, advance }: Operation, chroot: string): number =>
+export const sizeOf = ({ path, node: { data, acl }, advance, step }: Operation, chroot: string): number =>
   acl.reduce((sum, { id }) => sum + 12 + Buffer.byteLength(`${id.scheme}${id.id}`), operationBytes) +
   Buffer.byteLength(chroot + path) +
   (data?.length ?? 0) +
+  (step?.before?.version === anyVersion ? operationBytes + Buffer.byteLength(chroot + path) : 0) +
   (advance === undefined ? 0 : Math.max(1, countOf(advance)) * numberBytes(path, chroot));
 
 class Packer {
@@ -167,8 +168,9 @@ export async function packingOf(
   const chroot = tree.fullPath('/') === '/' ? '' : tree.fullPath('/');
   const mayVanish = new Set<string>();
   let total = 1000;
-  await inTurns(steps, ({ op, path, after }) => {
-    total += sizeOf({ op, path, node: after ?? emptyNode }, chroot);
+  await inTurns(steps, (step) => {
+    const { op, path, after } = step;
+    total += sizeOf({ op, path, node: after ?? emptyNode, step }, chroot);
     if (op === 'setAcl' || op === 'delete') mayVanish.add(path);
   });
   const isSmall = total <= limits.frameBytesMax;

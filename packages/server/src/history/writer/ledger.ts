@@ -1,6 +1,6 @@
 // The writes of a run, and so the czxid and versions that each node has unless another client has changed it.
 
-import { parentPath } from '@corral/protocol';
+import { anyVersion, parentPath } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { holdOf } from './acls.ts';
 import { unreadable } from './live-tree.ts';
@@ -46,7 +46,9 @@ export class Ledger {
     if (stat === undefined) return operation;
     // The copy of a moved node would issue again any number that the source has issued since it was read.
     const sequence = op === 'delete' && this.#plan.goal.mode === 'move' ? stat.sequence : undefined;
-    return { ...operation, czxid: stat.czxid, version: op === 'setAcl' ? stat.aversion : stat.version, sequence };
+    const version = op === 'setAcl' ? stat.aversion : stat.version;
+    const isKnown = stat.czxid !== unreadable.czxid || version !== anyVersion;
+    return { ...operation, czxid: stat.czxid, version: isKnown ? version : undefined, sequence };
   }
 
   /** Describes the change by another client that forbids an operation. `now` is the state of its subject. */

@@ -3,8 +3,11 @@
 import {
   JuteReader,
   JuteWriter,
+  anyVersion,
+  conditionalSteps,
   createModes,
   errorName,
+  farVersion,
   openAcl,
   ops,
   parentPath,
@@ -35,7 +38,7 @@ export interface Operation {
   readonly advance?: Advance | undefined;
   /** The step of the plan that this operation completes. */
   readonly step?: Step | undefined;
-  /** The expected version; for setAcl, that of the ACL. */
+  /** The version that was read, which may be -1; for setAcl, that of the ACL. Without it, any version will do. */
   readonly version?: number | undefined;
   /** The guards: see `MultiGuard`. */
   readonly czxid?: number | undefined;
@@ -53,8 +56,6 @@ export interface Refusal {
 export const conflictCodes: ReadonlySet<string> = new Set(['BadVersion', 'NoNode', 'NodeExists', 'NotEmpty']);
 
 export const emptyNode: Operation['node'] = { data: null, acl: openAcl, kind: 'persistent', ttlMs: 0 };
-/** Versions count up from 0, and -1 matches any. */
-const wrongVersion = -2;
 const headerBytes = 8;
 const creates = { persistent: 'create', ephemeral: 'create', container: 'createContainer', ttl: 'createTTL' } as const;
 
@@ -89,7 +90,7 @@ export const setAclOf = (path: string, acl: readonly Acl[], step?: Step): Operat
 });
 
 /** Reads a full path, which may lie outside the chroot. */
-export async function readAtRoot<N extends 'exists' | 'getData' | 'getChildren'>(
+export async function readAtRoot<N extends 'exists' | 'getData' | 'getChildren' | 'getACL'>(
   tree: LiveTree,
   op: N,
   path: string,
@@ -100,8 +101,17 @@ export async function readAtRoot<N extends 'exists' | 'getData' | 'getChildren'>
   return typeof reply === 'string' ? reply : row.response.read(new JuteReader(reply.body));
 }
 
+/** The parts that make an operation depend on its version. */
+function conditionalParts(operation: Operation): Operation[] {
+  const { op, path, version } = operation;
+  if (version === undefined || (op !== 'setData' && op !== 'delete')) return [operation];
+  return conditionalSteps(op, version).map((step) =>
+    step.op === op ? { ...operation, ...step } : { ...step, path, node: emptyNode },
+  );
+}
+
 function partsOf(operation: Operation): Operation[] {
-  if (operation.op !== 'advanceSequence') return [operation];
+  if (operation.op !== 'advanceSequence') return conditionalParts(operation);
   const { from, to, method } = operation.advance!;
   const path = `${operation.path === '/' ? '' : operation.path}/corral-sequence-`;
   const create: Operation = { op: 'create', path, node: emptyNode, czxid: operation.czxid };
@@ -115,7 +125,7 @@ function partsOf(operation: Operation): Operation[] {
 }
 
 function writeRecord(to: JuteWriter, tree: LiveTree, operation: Operation): void {
-  const { path, version = -1, sequence, node } = operation;
+  const { path, version = anyVersion, sequence, node } = operation;
   const flags = createModes[sequence === undefined ? node.kind : 'persistentSequential'];
   const row: OpRow = ops[opNameOf(operation)];
   row.request.write(to, { path: tree.fullPath(path), version, data: node.data, acl: node.acl, flags, ttl: node.ttlMs });
@@ -165,18 +175,24 @@ export async function commit(tree: LiveTree, batch: Batch): Promise<number | Ref
 }
 
 /** Two checks that cannot both pass. */
-const impossible: Batch = [wrongVersion, wrongVersion - 1].map((version) => ({
+const impossible: Batch = [-2, -3].map((version) => ({
   op: 'check',
   path: '/',
   node: emptyNode,
   version,
 }));
 
+/** A setAcl that must fail. Without the permission to read the ACL, it fails at any version. */
+async function withWrongVersion(tree: LiveTree, setAcl: Operation): Promise<Operation> {
+  const present = await readAtRoot(tree, 'getACL', tree.fullPath(setAcl.path));
+  return { ...setAcl, version: farVersion(typeof present === 'string' ? 0 : present.stat.aversion) };
+}
+
 /** Why the server would refuse a transaction. It changes nothing. */
 export async function tryOut(tree: LiveTree, batch: Batch): Promise<Refusal | undefined> {
   // A multi cannot contain setAcl, but servers check its version last.
   const isAcl = batch[0].op === 'setAcl';
-  const result = await commit(tree, isAcl ? [{ ...batch[0], version: wrongVersion }] : [...batch, ...impossible]);
+  const result = await commit(tree, isAcl ? [await withWrongVersion(tree, batch[0])] : [...batch, ...impossible]);
   if (typeof result === 'number')
     throw new Error('the server committed a dry run whose version check should have failed');
   return (isAcl ? result.code === 'BadVersion' : impossible.includes(result.operation)) ? undefined : result;

@@ -1,7 +1,7 @@
 // Turns the steps of a plan into operations, in an order that is safe for other clients: temporary ACLs, the counters
 // of existing parents, the nodes, the final ACLs, and the long advances. It probes the server, but changes nothing.
 
-import { perms } from '@corral/protocol';
+import { anyVersion, perms, unmatchableAclText } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { commonAcl, heldAcl, holdOf, losesReaders } from './acls.ts';
 import type { Hold } from './acls.ts';
@@ -12,6 +12,7 @@ import type { Packing } from './batches.ts';
 import { countChild } from './counters.ts';
 import { inTurns } from './goal.ts';
 import type { Warning } from './goal.ts';
+import { unreadable } from './live-tree.ts';
 import type { LiveTree } from './live-tree.ts';
 import { isUnfilled } from './plan.ts';
 import type { Plan, Step } from './plan.ts';
@@ -219,7 +220,22 @@ class Scheduler {
   }
 }
 
-/** Throws if a request would be too large, or a sequence counter cannot come back. */
+/** Throws if a setAcl would meet version -1. A run that stopped there could leave a temporary ACL behind. */
+async function checkAclVersions(tree: LiveTree, { live }: Plan, operations: readonly Operation[]): Promise<void> {
+  const versions = new Map<string, number>();
+  await inTurns(operations, ({ op, path }) => {
+    if (op === 'delete') versions.set(path, 0);
+    if (op !== 'setAcl' || live.get(path) === unreadable) return;
+    const version = versions.get(path) ?? live.get(path)?.aversion ?? 0;
+    if (version === anyVersion) {
+      const when = versions.has(path) ? 'after a temporary change, ' : '';
+      throw tree.error('BadArguments', 'setACL', path, when + unmatchableAclText);
+    }
+    versions.set(path, version + 1);
+  });
+}
+
+/** Throws if a request would be too large or cannot be conditional, or a sequence counter cannot come back. */
 export async function scheduleOf(
   tree: LiveTree,
   whole: Plan,
@@ -241,6 +257,7 @@ export async function scheduleOf(
     counters: new Map([...whole.counters].filter(([path]) => chosen.has(path))),
   };
   const order = await new Scheduler(plan, to, chosen, creates).run();
+  await checkAclVersions(tree, plan, order.operations);
   warnings.push(...warningOf('closed', [...order.closed.keys()]));
   if (creates.size > 0) warnings.push(...(plan.goal.warnings ?? []));
   const skippedCounters = [...whole.counters.keys()].filter((path) => !chosen.has(path));

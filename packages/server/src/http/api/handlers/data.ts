@@ -2,12 +2,24 @@
 
 import { ProblemError } from '@corral/api';
 import type { Encoding, Node, NodeAcl, Operation, RouteOutput } from '@corral/api';
-import { createModes, errorCodes, formatZxid, opcodes, openAcl, ops, pathProblem, records } from '@corral/protocol';
+import {
+  anyVersion,
+  conditionalSteps,
+  createModes,
+  errorCodes,
+  formatZxid,
+  opcodes,
+  openAcl,
+  ops,
+  pathProblem,
+  records,
+  writeMultiGuards,
+} from '@corral/protocol';
 import type { JuteReader, JuteWriter, OpRequest, OpRow, Stat } from '@corral/protocol';
 import type { TreeCall, TreeHandlers } from '../context/call.ts';
 import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
 import { checkRead, createIf, setTag, writeIf } from './preconditions.ts';
-import type { VersionField } from './preconditions.ts';
+import type { Expected, VersionField } from './preconditions.ts';
 import { problemOfCode } from '../session/session.ts';
 import { fullRequest, relativePath } from '../common/chroot.ts';
 import { aclOf, bytesOf, contentJson, statJson } from '../common/values.ts';
@@ -27,14 +39,14 @@ export const dataHandlers = {
   },
   'PUT /node': async ({ query: { path }, body, ...conditions }, call) => {
     const data = bytesOf(body);
-    const { response, zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
-      call.tree.call('setData', { path, data, version }, czxid),
+    const { stat, zxid } = await writeIf(call, conditions, path, 'version', (expected) =>
+      writeNode(call, 'setData', { path, data }, expected),
     ).catch(withCurrent(call));
-    return written(call, path, response.stat, zxid);
+    return written(call, path, stat!, zxid);
   },
   'DELETE /node': async ({ query: { path }, ...conditions }, call) => {
-    const { zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
-      call.tree.call('delete', { path, version }, czxid),
+    const { zxid } = await writeIf(call, conditions, path, 'version', (expected) =>
+      writeNode(call, 'delete', { path, data: null }, expected),
     ).catch(withCurrent(call));
     return { path, zxid: formatZxid(zxid) };
   },
@@ -45,7 +57,7 @@ export const dataHandlers = {
   },
   'PUT /acl': async ({ query: { path }, body, ...conditions }, call) => {
     const acl = aclOf(body.acl);
-    const { response, zxid } = await writeIf(call, conditions, path, 'aversion', ({ version, czxid }) =>
+    const { response, zxid } = await writeIf(call, conditions, path, 'aversion', ({ version = anyVersion, czxid }) =>
       call.tree.call('setACL', { path, acl, version }, czxid),
     ).catch(withCurrent(call, 'currentAcl'));
     return written(call, path, response.stat, zxid, 'aversion');
@@ -53,6 +65,27 @@ export const dataHandlers = {
   'POST /multi': ({ body }, call) => multi(call, body.ops).catch(withCurrent(call)),
   'POST /sync': async (_, { tree }) => ({ zxid: formatZxid((await tree.call('sync', { path: '/' })).zxid) }),
 } satisfies Partial<TreeHandlers>;
+
+/** Writes or deletes a node if it is as expected. Only a write has a Stat. */
+async function writeNode(
+  call: TreeCall,
+  op: 'setData' | 'delete',
+  node: { readonly path: string; readonly data: Uint8Array | null },
+  { version, czxid }: Expected,
+): Promise<{ readonly stat?: Stat | undefined; readonly zxid: number }> {
+  const steps = version === undefined ? [{ op, version: anyVersion }] : conditionalSteps(op, version);
+  if (steps.length === 1) {
+    const { response, zxid } = await call.tree.call(op, { ...node, version: steps[0].version }, czxid);
+    return { ...(response as { stat?: Stat }), zxid };
+  }
+  const parts = steps.map((step) => ({ row: ops[step.op], request: { ...node, ...step }, path: node.path }));
+  const { results, zxid } = await sendMulti(call, parts, czxid).catch((error: unknown) => {
+    // The caller has sent no multi.
+    if (error instanceof ProblemError) delete error.problem.index;
+    throw error;
+  });
+  return { stat: results[0].stat, zxid };
+}
 
 function written(
   call: TreeCall,
@@ -138,8 +171,12 @@ async function multi(call: TreeCall, operations: readonly Operation[]): Promise<
   };
 }
 
-/** Sends a multi in the caller's session. Rejects with the API error of the operation that failed. */
-async function sendMulti(call: TreeCall, parts: readonly { row: OpRow; request: unknown; path: string }[]) {
+/** Sends a multi in the caller's session, for nodes with this `czxid`. Rejects with the error of the failed operation. */
+async function sendMulti(
+  call: TreeCall,
+  parts: readonly { row: OpRow; request: unknown; path: string }[],
+  czxid?: number,
+) {
   const [weight, { chroot }] = [weightOf(parts), call.tree];
   const write = (to: JuteWriter): void => {
     for (const { row, request } of parts) {
@@ -147,6 +184,11 @@ async function sendMulti(call: TreeCall, parts: readonly { row: OpRow; request: 
       row.request.write(to, fullRequest(chroot, request));
     }
     records.multiHeader.write(to, { type: -1, done: true, err: -1 });
+    if (czxid !== undefined)
+      writeMultiGuards(
+        to,
+        parts.map(() => ({ czxid, sequence: -1 })),
+      );
   };
   const { response, zxid } = await call.tree.send(opcodes.multi, write, { weight });
   const results = parts.map(({ row, path }, index) => {

@@ -3,7 +3,7 @@
 
 import { ProblemError } from '@corral/api';
 import type { Preconditions, ProblemExtras, Stat } from '@corral/api';
-import { errorCodes } from '@corral/protocol';
+import { anyVersion, errorCodes, farVersion, unmatchableAclText } from '@corral/protocol';
 import { statJson } from '../common/values.ts';
 import type { TreeCall } from '../context/call.ts';
 import { problemOfCode } from '../session/session.ts';
@@ -11,8 +11,6 @@ import { problemOfCode } from '../session/session.ts';
 /** The Stat field that an ETag is based on: `version` for data, `aversion` for the ACL. */
 export type VersionField = 'version' | 'aversion';
 
-const anyVersion = -1;
-const farVersion = 2 ** 30;
 const attemptsMax = 10;
 
 const tagOf = (stat: Stat, field: VersionField): string => `${stat[field]}-${stat.czxid}`;
@@ -76,8 +74,9 @@ export async function createIf<T>(
 }
 
 /** The version and czxid that the leader checks atomically with a write. An Apache leader checks only the version. */
-interface Expected {
-  readonly version: number;
+export interface Expected {
+  /** Undefined if any version will do. -1 is a version that the node had. */
+  readonly version?: number;
   /** The czxid that the node must have. Set only if the preconditions held for this server's copy of the node. */
   readonly czxid?: number;
 }
@@ -92,6 +91,7 @@ export async function writeIf<T>(
 ): Promise<T> {
   let expected = await expectedOf(call, conditions, path, field);
   for (let attempt = 1; ; attempt++) {
+    if (field === 'aversion' && expected.version === anyVersion) return await refuseAcl(path, write);
     try {
       return await write(expected);
     } catch (error) {
@@ -102,6 +102,15 @@ export async function writeIf<T>(
       if (expected.czxid === undefined) throw error;
     }
   }
+}
+
+/** Sends a write that must fail, so that only a caller with the permission for it learns the version. */
+async function refuseAcl<T>(path: string, write: (expected: Expected) => Promise<T>): Promise<T> {
+  return await write({ version: farVersion(anyVersion) }).catch((error: unknown) => {
+    throw hasCode(error, 'BadVersion')
+      ? new ProblemError('Conflict', `${path}: ${unmatchableAclText}`, { path })
+      : error;
+  });
 }
 
 /**
@@ -115,15 +124,15 @@ async function expectedOf(
   field: VersionField,
 ): Promise<Expected> {
   if (ifNoneMatch === undefined) {
-    if (ifMatch === '*') return { version: anyVersion };
+    if (ifMatch === '*') return {};
     const version = ifMatch.length === 1 ? versionIn(ifMatch[0]) : undefined;
-    if (version !== undefined) return { version };
+    if (version !== undefined) return version === anyVersion ? {} : { version };
   }
   // Sync first: this server may lag behind the one that issued the ETag.
   await call.tree.call('sync', { path: '/' });
   const stat = await call.tree.peek(path);
-  if (stat === undefined) return { version: -farVersion };
+  if (stat === undefined) return { version: farVersion(0) };
   if (matches(ifMatch, stat, field) && !matches(ifNoneMatch ?? [], stat, field))
     return { version: stat[field], czxid: Number(stat.czxid) };
-  return { version: stat[field] < 0 ? farVersion : -farVersion };
+  return { version: farVersion(stat[field]) };
 }

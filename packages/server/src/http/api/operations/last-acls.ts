@@ -2,7 +2,7 @@
 
 import { readTxnPayload, recordPrefixBytes } from '@corral/core/storage';
 import type { SetAclTxn } from '@corral/core';
-import { opcodes } from '@corral/protocol';
+import { isNextVersion, opcodes } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import type { Archive } from '../../../history/archive.ts';
 import { isGap, readForward } from '../../../history/cursor.ts';
@@ -36,8 +36,10 @@ export class LastAcls {
   stayedOpen(path: string, since: number): boolean | undefined {
     const changes = this.#changes.get(path) ?? [];
     // The ACL version starts again with each new node.
-    for (let at = changes.length - 1; at >= 0 && changes[at].zxid >= since; at--)
-      if (changes[at].denies && changes.at(at + 1)?.version !== ((changes[at].version + 1) | 0)) return false;
+    for (let at = changes.length - 1; at >= 0 && changes[at].zxid >= since; at--) {
+      const next = changes.at(at + 1);
+      if (changes[at].denies && (next === undefined || !isNextVersion(changes[at].version, next.version))) return false;
+    }
     return since > this.#droppedZxid || undefined;
   }
 

@@ -2,7 +2,7 @@
 
 import { RestoredState, accessPath } from '@corral/core';
 import type { EngineView, Identity } from '@corral/core';
-import { parentPath, perms } from '@corral/protocol';
+import { parentPath, perms, systemPaths } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import type { EngineHost } from '../../../host/host.ts';
 import { closedAcl, listsMax } from '../../../status/authorization.ts';
@@ -42,7 +42,9 @@ export class TreeEvidence {
     const { tree } = this.#view;
     const node = tree.find(path);
     if (node < 0 || tree.czxid(node) >= zxid || zxid < this.#restoredAt) return false;
-    return tree.aversion(node) <= 0 || zxid >= tree.lastZxid || zxid > this.#aclsSameAfter();
+    // Only the configuration's node begins at -1. Other negative versions have wrapped.
+    const isFirstAcl = tree.aversion(node) === 0 || (path === systemPaths.config && tree.aversion(node) === -1);
+    return isFirstAcl || zxid >= tree.lastZxid || zxid > this.#aclsSameAfter();
   }
 
   /** True if the present access rules applied to the caller at `zxid`. */
