@@ -25,6 +25,18 @@ test.each(names)('%s keeps its contract', async (scenario) => {
   }
 });
 
+test.each(['client.update', 'lease.contended', 'queue.order', 'lock.acquire'])(
+  '%s keeps its contract from an aged start',
+  async (scenario) => {
+    for (let seed = firstSeed, isAged = false; !isAged; seed++) {
+      expect(seed - firstSeed, 'seeds without an aged start').toBeLessThan(50);
+      const { broken, trace } = await explorer.explore({ scenario, seed });
+      expect(broken, replayCommand({ scenario, seed })).toBeUndefined();
+      isAged = trace[0].includes('the servers start with');
+    }
+  },
+);
+
 test.each(isFull ? names : ['queue.process', 'lock.run'])(
   '%s replays in a new thread, await for await',
   async (scenario) => {

@@ -4,7 +4,6 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { parentPort } from 'node:worker_threads';
 import type { Task } from './campaign.ts';
 import { explore } from './run/explore.ts';
-import { scenarios } from './scenarios/all.ts';
 
 // Warnings go to the trace, and capturing stacks would slow the runs down.
 process.removeAllListeners('warning');
@@ -13,5 +12,5 @@ Error.stackTraceLimit = 0;
 new AsyncLocalStorage().enterWith(true);
 
 parentPort!.on('message', ({ scenario, seed }: Task) => {
-  void explore(scenarios[scenario], `${scenario} ${seed}`).then((explored) => parentPort!.postMessage(explored));
+  void explore(scenario, seed).then((explored) => parentPort!.postMessage(explored));
 });

@@ -7,7 +7,6 @@ import type { EventKind } from './actor.ts';
 import { events } from './events.ts';
 import { play } from './play.ts';
 import type { PlannedEvent, Played } from './play.ts';
-import type { Scenario } from './run.ts';
 
 export interface Explored {
   readonly runs: number;
@@ -23,8 +22,8 @@ const eventsMax = 3;
 /** A lost response comes up more often, because it starts the longest recoveries. */
 const kinds = [...Object.keys(events), 'lost response', 'lost response'] as EventKind[];
 
-export async function explore(scenario: Scenario, seed: string): Promise<Explored> {
-  const random = new Random(createHash('sha256').update(seed).digest().readUInt32BE());
+export async function explore(scenario: string, seed: number): Promise<Explored> {
+  const random = new Random(createHash('sha256').update(`${scenario} ${seed}`).digest().readUInt32BE());
   const runSeed = random.below(2 ** 32);
   const undisturbed = await play(scenario, runSeed, []);
   let runs = 1;

@@ -2,10 +2,10 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { promiseHooks } from 'node:v8';
+import { scenarios } from '../scenarios/all.ts';
 import type { EventKind } from './actor.ts';
 import { events } from './events.ts';
 import { Run, patienceMs } from './run.ts';
-import type { Scenario } from './run.ts';
 
 export interface PlannedEvent {
   /** It lands when this many awaits have ended, in any code of the thread. */
@@ -25,12 +25,12 @@ const requestsMax = 3000;
 const awaitsMax = 1_000_000;
 
 /** Needs a thread of its own: a foreign promise would shift the count of awaits. */
-export async function play(scenario: Scenario, seed: number, plan: readonly PlannedEvent[]): Promise<Played> {
-  const run = await Run.start(seed);
+export async function play(scenario: string, seed: number, plan: readonly PlannedEvent[]): Promise<Played> {
+  const run = await Run.start(scenario, seed);
   const { record } = run;
   const stops = [traceRequests(run), traceProcess(run), landEvents(run, plan)];
   let hasEnded = false;
-  void scenario(run)
+  void scenarios[scenario](run)
     .then(() => checkLeftovers(run))
     .catch((error: unknown) => run.check(false, `the scenario does not throw ${String(error)}`))
     .finally(() => (hasEnded = true));

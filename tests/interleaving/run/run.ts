@@ -8,6 +8,8 @@ import type { CoreOptions, Platform } from '@corral/testing/portable';
 import { Random } from '../../harness/random.ts';
 import { Actor } from './actor.ts';
 import type { EventKind } from './actor.ts';
+import { drawAge } from './age.ts';
+import type { Age } from './age.ts';
 import { SeededClock, startAt } from './clock.ts';
 import { Network } from './network.ts';
 import { RunRecord } from './record.ts';
@@ -20,6 +22,7 @@ export const sessionTimeout = 10_000;
 export const patienceMs = 400_000;
 /** An ensemble costs several times as much as a standalone server. */
 const ensembleShare = 0.1;
+const agedShare = 0.3;
 
 /** A server would draw its own seed, which sets the backoff of its connections to other members. */
 const seededOptions: Platform['coreOptions'] = (settings, start) => {
@@ -45,6 +48,8 @@ export class Run {
   readonly record: RunRecord;
   readonly actors: readonly [Actor, Actor];
   readonly operator: Client;
+  /** Undefined if the servers have started empty. */
+  readonly age: Age | undefined;
   /** Each resolves when the servers and the network have recovered from an event. */
   readonly recoveries: Promise<unknown>[] = [];
   /** The await after which no event lands. */
@@ -53,19 +58,25 @@ export class Run {
   /** False once the operator deletes a persistent node, which voids the rules about stored data. */
   hasAllData = true;
 
-  private constructor(servers: TestServer | TestEnsemble, clock: SeededClock) {
+  private constructor(servers: TestServer | TestEnsemble, clock: SeededClock, age: Age | undefined) {
     this.servers = servers;
     this.clock = clock;
     this.record = new RunRecord(clock);
+    this.age = age;
+    if (age !== undefined) this.record.log(`the servers start with ${age.text}`);
     this.actors = [this.#actor('a'), this.#actor('b')];
     this.operator = servers.createClient({ sessionTimeout: 120_000, callTimeout: Infinity });
   }
 
-  static async start(seed: number): Promise<Run> {
+  static async start(scenario: string, seed: number): Promise<Run> {
     const clock = new SeededClock(new Random(seed));
-    const start = clock.random() < ensembleShare ? startEnsembleOn : startServerOn;
+    const isEnsemble = clock.random() < ensembleShare;
+    const start = isEnsemble ? startEnsembleOn : startServerOn;
+    const random = new Random(seed ^ 0x5bd1e995);
+    const age = random.chance(agedShare) ? drawAge(scenario, random, isEnsemble) : undefined;
+    const withFiles = { ...platform, initialFiles: age?.files };
     const config = { tickTime: 2000, initLimit: 10, syncLimit: 5 };
-    return new Run(await start(platform, { clock, config, leaks: 'ignore' }), clock);
+    return new Run(await start(withFiles, { clock, config, leaks: 'ignore' }), clock, age);
   }
 
   #actor(name: string): Actor {

@@ -15,6 +15,9 @@ export const lockOptions = (run: Run): LockOptions => ({
   onSuspend: run.pick('lose', 'keep'),
 });
 
+/** A contender that finds the sequence numbers used up gets a plain Error. */
+const lineErrors = (run: Run): Errors => ({ Error: () => run.age?.endsSequence === true });
+
 /** Acquires, works and releases. */
 export async function holding<H extends Pick<Held, 'signal'> & AsyncDisposable>(
   run: Run,
@@ -22,7 +25,7 @@ export async function holding<H extends Pick<Held, 'signal'> & AsyncDisposable>(
   acquire: () => Promise<H | null>,
   work: (held: H) => Promise<unknown>,
 ): Promise<void> {
-  const { value: held } = await actor.call('acquire', acquire);
+  const { value: held } = await actor.call('acquire', acquire, lineErrors(run));
   if (!held) return;
   await work(held);
   run.check(!held.signal.aborted || actor.had(...losses), 'a hold is lost only for a cause');
@@ -153,7 +156,8 @@ export const locks: Scenarios = {
       const work = (held: Hold): Promise<boolean> => resource.use(actor, held, kind === 'Read' ? 1 : 4);
       if (way !== 'run') return holding(run, actor, () => rw[`${way}${kind}`]({ signal }), work);
       const nested = (): Promise<boolean> => rw.runRead(work);
-      const { value } = await actor.call(way, () => rw[`run${kind}`](run.pick(work, nested), { signal }));
+      const running = (): Promise<boolean> => rw[`run${kind}`](run.pick(work, nested), { signal });
+      const { value } = await actor.call(way, running, lineErrors(run));
       run.check(value !== false, 'run resolves only if its callback has finished');
     });
   },

@@ -5,7 +5,7 @@ import { queue } from '@corral/recipes';
 import type { ConsumeOptions, Message, Queue } from '@corral/recipes';
 import { Jobs, copiesOf } from '../contracts/jobs.ts';
 import { bytes, checkWrites, withArray, withBuffer } from '../contracts/writes.ts';
-import { losses } from '../run/actor.ts';
+import { disconnects, losses } from '../run/actor.ts';
 import type { Actor, Errors, Outcome } from '../run/actor.ts';
 import type { Run, Scenarios } from '../run/run.ts';
 
@@ -55,6 +55,23 @@ export const queues: Scenarios = {
     for (const [copy, outcome] of outcomes.entries()) checkWrites(run, [outcome], copiesOf(run, `job ${copy}`));
     const stored = keys.filter((_, copy) => copiesOf(run, `job ${copy}`) > 0);
     run.check(new Set(stored).size === stored.length || !run.hasAllData, 'a key admits one job');
+  },
+
+  /** One producer, and then one worker. */
+  async 'queue.order'(run) {
+    const [producer, worker] = run.actors;
+    const to = queueOf(producer);
+    for (const names of [['1'], ['2', '3', '4'], ['5'], ['6', '7']])
+      await producer.call('putAll', () => to.putAll(names), putErrors);
+    const delivered: string[] = [];
+    const note = ({ value }: Message<string>): unknown => delivered.push(value);
+    const working = worker.background('process', () => queueOf(worker).process(note, { drain: worker.signal }));
+    await run.eventually(() => worker.mayHaveStopped || isEmpty(run), 'workers empty the queue');
+    worker.abort();
+    await working;
+    // A claim that has failed is tried again later, and a put that has timed out may arrive late.
+    const isExact = !run.had(...disconnects, 'deleted path', 'refused write');
+    run.check(!isExact || delivered.join() === delivered.toSorted().join(), 'jobs arrive in their order');
   },
 
   'queue.process': (run) => runWorkers(run, processJobs),
