@@ -1,7 +1,7 @@
 // Three Apache servers with zkServer.sh's heap and aged data, a Corral observer, and a client that keeps writing.
 
 import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -10,9 +10,10 @@ import { opcodes } from '@corral/protocol';
 import { expect } from 'vitest';
 import { Ensemble } from '../../harness/ensemble.ts';
 import type { Server } from '../../harness/server.ts';
+import { writeEpochs, writeSnapshot } from '../../harness/snapshot.ts';
 import { until } from '../../harness/wait.ts';
 import { noAdmin } from '../suite.ts';
-import { agedSnapshot, credential, snapshotZxid } from './snapshot.ts';
+import { agedSnapshot, credential } from './snapshot.ts';
 
 const heapMb = 1000;
 
@@ -60,10 +61,8 @@ export async function startAged(width: number) {
   });
   const [voters, member, snapshot] = [ensemble.members.slice(0, 3), ensemble.member(4), agedSnapshot(width)];
   for (const server of ensemble.members) {
-    const dir = join(server.dataDir, 'version-2');
-    mkdirSync(dir);
-    writeFileSync(join(dir, `snapshot.${snapshotZxid.toString(16)}`), snapshot);
-    for (const name of ['currentEpoch', 'acceptedEpoch']) writeFileSync(join(dir, name), '1');
+    writeSnapshot(server.dataDir, snapshot);
+    writeEpochs(server.dataDir, 1);
     server.settings = { ...server.settings, ...(server === member ? { 'console.mode': 'write' } : noAdmin) };
   }
   await ensemble.start();

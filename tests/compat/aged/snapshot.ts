@@ -1,11 +1,11 @@
 // The data of an installation that has run for years, written directly as a snapshot.
 
 import { createHash } from 'node:crypto';
-import { adler32, sequenceSuffix } from '@corral/protocol';
-import { acl, int, long, openAcl, text, vector } from '../../harness/wire/jute.ts';
+import { sequenceSuffix } from '@corral/protocol';
+import type { Snapshot } from '../../harness/snapshot.ts';
+import { openAcl } from '../../harness/wire/jute.ts';
 
 export const credential = 'ops:secret';
-export const snapshotZxid = 0x1_0100_0000;
 
 const owner = { perms: 31, scheme: 'digest', id: `ops:${createHash('sha1').update(credential).digest('base64')}` };
 const acls = [openAcl, [owner], [owner, { ...openAcl[0], perms: 1 }], [{ perms: 31, scheme: 'ip', id: '127.0.0.0/8' }]];
@@ -14,7 +14,7 @@ type Row = [path: string, counter?: number, aclIndex?: number];
 
 /** `/queue` has `width` children, and `/tables` twice as many descendants. */
 function* rows(width: number): Generator<Row> {
-  for (const path of ['', '/zookeeper', '/zookeeper/quota', '/zookeeper/config', '/busy']) yield [path];
+  yield ['/busy'];
   yield ['/queue', 5_000_000];
   for (let n = 1; n <= width; n++) yield [`/queue/job-${sequenceSuffix(5_000_000 - n)}`];
   yield ['/tables', width / 50];
@@ -34,15 +34,13 @@ function* rows(width: number): Generator<Row> {
   yield ['/ids', 100_000];
 }
 
-export function agedSnapshot(width: number): Buffer {
-  const table = vector(acls.map((entries, at) => Buffer.concat([long(at + 1), acl(entries)])));
-  const parts = [Buffer.from('ZKSN'), int(2), long(-1), vector([]), table];
-  const [zxid, time] = [long(snapshotZxid), long(Date.UTC(2020, 0))];
-  for (const [path, counter = 0, aclIndex = 0] of rows(width)) {
-    const data = path.startsWith('/zookeeper') ? '' : `value of ${path}`;
-    const stat = [zxid, zxid, time, time, int(0), int(counter), int(0), long(0), zxid];
-    parts.push(Buffer.concat([text(path), text(data), long(aclIndex + 1), ...stat]));
-  }
-  const body = Buffer.concat([...parts, text('/')]);
-  return Buffer.concat([body, long(adler32(body) >>> 0), text('/')]);
-}
+export const agedSnapshot = (width: number): Snapshot => ({
+  zxid: 0x1_0100_0000,
+  acls: new Map(acls.map((entries, at) => [at + 1, entries])),
+  nodes: Array.from(rows(width), ([path, cversion = 0, aclIndex = 0]) => ({
+    path,
+    data: `value of ${path}`,
+    cversion,
+    aclId: aclIndex + 1,
+  })),
+});

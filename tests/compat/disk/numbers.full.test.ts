@@ -1,12 +1,12 @@
 // Numbers at the end of their range: both servers start on the same written snapshot, in which counters are about to
 // overflow and quotas stand at their limits, get the same requests, and must give the same answers. Then again after kill -9.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { prepareServer } from '../../harness/fixtures.ts';
+import { writeSnapshot } from '../../harness/snapshot.ts';
+import type { StoredNode } from '../../harness/snapshot.ts';
 import { kindUnderTest } from '../../harness/tier.ts';
-import { bytes, int, long, openAcl, text } from '../../harness/wire/jute.ts';
+import { openAcl } from '../../harness/wire/jute.ts';
 import { Wire, body, op } from '../../harness/wire/wire.ts';
 import type { Part } from '../../harness/wire/wire.ts';
 import { noAdmin } from '../suite.ts';
@@ -24,9 +24,7 @@ type Answer = string | number;
 
 async function ask(kind: string): Promise<Answer[]> {
   const server = await prepareServer({ kind, settings });
-  const directory = join(server.dataDir, 'version-2');
-  mkdirSync(directory);
-  writeFileSync(join(directory, 'snapshot.0'), snapshot());
+  writeSnapshot(server.dataDir, { zxid: 0, nodes: storedNodes() });
   await server.start();
   const first = await questions(server.port, 'a');
   await server.restart('SIGKILL');
@@ -101,45 +99,21 @@ async function quotas(wire: Wire, name: string): Promise<string[]> {
   return answers;
 }
 
-/** A snapshot as Apache writes it, without digest. */
-function snapshot() {
+function storedNodes(): StoredNode[] {
   const quota = '/zookeeper/quota';
   const all = 'count=9223372036854775807,bytes=9223372036854775807';
-  const nodes = [
-    node(''),
-    node('/zookeeper'),
-    node(quota),
-    node('/zookeeper/config'),
-    node('/w', { cversion: max - 1 }),
-    node('/v', { version: max - 1, aversion: max - 1 }),
-    node('/below', { cversion: -3 }),
-    node('/minus', { version: -3 }),
-    node('/q'),
-    node('/q/in', { data: '12345' }),
-    node(`${quota}/q`),
-    node(`${quota}/q/zookeeper_limits`, { data: all }),
-    node(`${quota}/q/zookeeper_stats`, { data: 'count=9,bytes=9' }),
-    node(`${quota}/q/in`),
-    node(`${quota}/q/in/zookeeper_limits`, { data: 'count=5,bytes=5' }),
-    node(`${quota}/q/in/zookeeper_stats`, { data: 'no numbers' }),
+  return [
+    { path: '/w', cversion: max - 1 },
+    { path: '/v', version: max - 1, aversion: max - 1 },
+    { path: '/below', cversion: -3 },
+    { path: '/minus', version: -3 },
+    { path: '/q' },
+    { path: '/q/in', data: '12345' },
+    { path: `${quota}/q` },
+    { path: `${quota}/q/zookeeper_limits`, data: all },
+    { path: `${quota}/q/zookeeper_stats`, data: 'count=9,bytes=9' },
+    { path: `${quota}/q/in` },
+    { path: `${quota}/q/in/zookeeper_limits`, data: 'count=5,bytes=5' },
+    { path: `${quota}/q/in/zookeeper_stats`, data: 'no numbers' },
   ];
-  const tree = Buffer.concat([Buffer.from('ZKSN'), int(2), long(-1), int(0), int(0), ...nodes, text('/')]);
-  return Buffer.concat([tree, long(adler32(tree)), text('/')]);
-}
-
-const openAclId = -1;
-
-const node = (path: string, { data = '', version = 0, cversion = 0, aversion = 0 } = {}) =>
-  Buffer.concat([
-    ...[text(path), bytes(Buffer.from(data)), long(openAclId)],
-    ...[long(0), long(0), long(0), long(0), int(version), int(cversion), int(aversion), long(0), long(0)],
-  ]);
-
-function adler32(buffer: Buffer): number {
-  let [a, b] = [1, 0];
-  for (const byte of buffer) {
-    a = (a + byte) % 65521;
-    b = (b + a) % 65521;
-  }
-  return b * 65536 + a;
 }

@@ -1,0 +1,64 @@
+// Writes a snapshot as Apache does, without a digest, for states that no test could reach with requests.
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { acl, int, long, text, vector } from './wire/jute.ts';
+import type { Acl } from './wire/jute.ts';
+
+export interface StoredNode {
+  readonly path: string;
+  readonly data?: string;
+  /** A key of the snapshot's `acls`. Default: the open ACL. */
+  readonly aclId?: number;
+  readonly version?: number;
+  /** The next sequence number. */
+  readonly cversion?: number;
+  readonly aversion?: number;
+}
+
+export interface Snapshot {
+  /** Also the czxid, mzxid and pzxid of its nodes. */
+  readonly zxid: number;
+  /** Parents first, without the root and the nodes that every server has. */
+  readonly nodes: Iterable<StoredNode>;
+  readonly acls?: ReadonlyMap<number, readonly Acl[]>;
+  /** The content of a member's /zookeeper/config. */
+  readonly config?: string;
+}
+
+const openAclId = -1;
+const systemPaths = ['', '/zookeeper', '/zookeeper/quota'];
+
+function record(node: StoredNode, zxid: number, time: number): Buffer {
+  const { path, data = '', aclId = openAclId, version = 0, cversion = 0, aversion = 0 } = node;
+  const stat = [long(zxid), long(zxid), long(time), long(time), int(version), int(cversion), int(aversion)];
+  const [owner, pzxid] = [long(0), long(zxid)];
+  return Buffer.concat([text(path), text(data), long(aclId), ...stat, owner, pzxid]);
+}
+
+function adler32(bytes: Buffer): number {
+  let [a, b] = [1, 0];
+  for (const byte of bytes) {
+    a = (a + byte) % 65521;
+    b = (b + a) % 65521;
+  }
+  return b * 65536 + a;
+}
+
+export function writeSnapshot(dataDir: string, { zxid, nodes, acls = new Map(), config = '' }: Snapshot): void {
+  const sessions = vector([]);
+  const table = vector([...acls].map(([id, entries]) => Buffer.concat([long(id), acl(entries)])));
+  const parts = [Buffer.from('ZKSN'), int(2), long(-1), sessions, table];
+  for (const path of systemPaths) parts.push(record({ path }, 0, 0));
+  parts.push(record({ path: '/zookeeper/config', data: config }, 0, 0));
+  for (const node of nodes) parts.push(record(node, zxid, Date.UTC(2020, 0)));
+  const tree = Buffer.concat([...parts, text('/')]);
+  const dir = join(dataDir, 'version-2');
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(join(dir, `snapshot.${zxid.toString(16)}`), Buffer.concat([tree, long(adler32(tree)), text('/')]));
+}
+
+/** Makes the data that of a member. */
+export function writeEpochs(dataDir: string, epoch: number): void {
+  for (const name of ['acceptedEpoch', 'currentEpoch']) writeFileSync(join(dataDir, 'version-2', name), `${epoch}`);
+}
