@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { writeAged } from './aged.ts';
 import { Server } from './server.ts';
 import type { ServerOptions } from './server.ts';
 import { until } from './wait.ts';
@@ -33,7 +34,9 @@ export class Ensemble {
     const clientPort = portInLine && { clientPort: undefined, clientPortAddress: undefined };
     const settings = { preAllocSize: 512, ...clientPort, ...options.settings };
     const members = await Promise.all(
-      kinds.map((kind, at) => Server.prepare({ ...options, kind, settings, dir: join(dir, `${at + 1}`) })),
+      kinds.map((kind, at) =>
+        Server.prepare({ ...options, kind, settings, agedTo: undefined, dir: join(dir, `${at + 1}`) }),
+      ),
     );
     const lines = members.map(({ address, ports, connectString }, at) => {
       const role = at + 1 >= observersFrom ? 'observer' : 'participant';
@@ -43,6 +46,7 @@ export class Ensemble {
       member.sid = at + 1;
       member.lines = lines;
       writeFileSync(join(member.dataDir, 'myid'), `${member.sid}\n`);
+      if (options.agedTo !== undefined) writeAged(member.dataDir, options.agedTo, lines);
     }
     return new Ensemble(dir, members);
   }

@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
+import { writeAged } from './aged.ts';
 import { apacheClasspath } from './apache.ts';
 import { corral } from './places.ts';
 import { freePorts } from './ports.ts';
@@ -24,6 +25,8 @@ export interface ServerOptions {
   readonly properties?: readonly string[];
   /** Default: a new temporary directory. */
   readonly dir?: string;
+  /** Begins with the aged data directory, at this zxid. */
+  readonly agedTo?: number | undefined;
   /** Default: a small heap and a quick start. */
   readonly jvmFlags?: readonly string[];
   /** Changes the command line: another build, a namespace, a probe. */
@@ -102,6 +105,7 @@ export class Server {
     this.dataDir = join(this.dir, 'data');
     this.logFile = join(this.dir, 'server.log');
     mkdirSync(this.dataDir, { recursive: true });
+    if (options.agedTo !== undefined) writeAged(this.dataDir, options.agedTo);
     writeFileSync(this.logFile, '', { flag: 'a' });
   }
 

@@ -4,6 +4,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { ages, checkAged, overrunSequence, passBoundaries } from '../../harness/aged.ts';
 import { startServer, step } from '../../harness/fixtures.ts';
 import { kindUnderTest, sampled } from '../../harness/tier.ts';
 import { compareTrees, readTree } from '../../harness/tree.ts';
@@ -21,14 +22,25 @@ const settings = {
   'znode.container.checkIntervalMs': 600_000,
 };
 
-test.each(
-  sampled([
-    [kindUnderTest, 'apache'],
-    ['apache', kindUnderTest],
-  ]),
-)('%s writes, %s reads, and back', async (writer, reader) => {
-  const server = await startServer({ kind: writer, settings });
+const variants = [
+  { writer: kindUnderTest, reader: 'apache' },
+  { writer: 'apache', reader: kindUnderTest },
+].flatMap((turns) => ages(400).map((age) => ({ ...turns, ...age })));
+
+test.each(sampled(variants, 2))('$writer writes, $reader reads, and back: $age', async ({ writer, reader, agedTo }) => {
+  const isAged = agedTo !== undefined;
+  // A snapshot in the first turn would spare the reader the log across the boundary.
+  const server = await startServer({
+    kind: writer,
+    agedTo,
+    settings: { ...settings, ...(isAged && { snapCount: 100_000 }) },
+  });
+  server.settings = { ...server.settings, ...settings };
   server.credential = 'ann:secret';
+  if (isAged) {
+    await passBoundaries(server.port);
+    await overrunSequence(server.port, 8);
+  }
   const session = await fill(server.port);
   const files = () => readdirSync(join(server.dataDir, 'version-2'));
   for (const pattern of [/^snapshot\.(?!0$)/, /^log\./]) await until(() => files().some((file) => pattern.test(file)));
@@ -39,6 +51,7 @@ test.each(
     await server.stop('SIGKILL');
     await server.become(kind);
     compareTrees(before, await readTree(server), `the tree of ${kind}`);
+    if (isAged) await checkAged(server.port);
     const wire = await Wire.open(server.port, session);
     expect(wire.sessionId).toBe(session.sessionId);
     return wire;

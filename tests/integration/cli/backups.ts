@@ -9,6 +9,7 @@ import type { Client } from '@corral/client';
 import { startServer } from '@corral/server';
 import type { FlatSettings, RunningServer } from '@corral/server';
 import { expect, onTestFinished } from 'vitest';
+import { writeAged } from '../../harness/aged.ts';
 import { until } from '../../harness/wait.ts';
 import { runLine } from './corral.ts';
 import type { Ran, Surroundings } from './corral.ts';
@@ -27,12 +28,13 @@ export class Scene {
   client!: Client;
   #restores = 0;
 
-  static async begin(settings: FlatSettings = {}): Promise<Scene> {
+  static async begin(settings: FlatSettings = {}, agedTo?: number): Promise<Scene> {
     const scene = new Scene();
     onTestFinished(async () => {
       await scene.stop();
       rmSync(scene.dir, { recursive: true, force: true });
     });
+    if (agedTo !== undefined) writeAged(scene.dataDir, agedTo);
     await scene.start(settings);
     await scene.client.create('/value', 'first');
     return scene;

@@ -5,6 +5,8 @@ import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statS
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
+import { ages } from '../../../harness/aged.ts';
+import { sampled } from '../../../harness/tier.ts';
 import { Scene, failing, moment } from '../backups.ts';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
@@ -13,27 +15,30 @@ import { tempDir } from '../../../harness/fixtures.ts';
 import { eventually, until } from '../../../harness/wait.ts';
 
 describe('a restore', () => {
-  it('reaches every zxid and every moment, also between two chains, and nothing outside the backup', async () => {
-    const scene = await Scene.begin();
-    const tooEarly = await moment();
-    await scene.ship();
-    const points: [value: string, zxid: string, time: string][] = [];
-    for (const value of ['a', 'b', 'c', 'd', 'e']) {
-      points.push([value, await scene.set(value), await moment()]);
-      if (value === 'b') await scene.ship();
-      if (value === 'c') await scene.newChain();
-    }
-    await scene.set('last');
-    await scene.ship();
-    for (const [value, zxid, time] of points) {
-      expect(await scene.restoredValue('--zxid', zxid)).toBe(value);
-      expect(await scene.restoredValue('--time', time)).toBe(value);
-    }
-    expect(await scene.restoredValue()).toBe('last');
-    for (const point of [`--time=${tooEarly}`, `--time=${await moment()}`, '--zxid=0x1', '--zxid=0xfff'])
-      expect(await scene.restore(point)).toMatchObject(failing(1, 'does not cover'));
-    expect(await scene.backup('verify')).toMatchObject(failing(0, '2 chains restored in memory; no damage'));
-  });
+  it.each(sampled(ages(5), 2))(
+    'reaches every zxid and moment, also between two chains, and nothing else: $age',
+    async ({ agedTo }) => {
+      const scene = await Scene.begin({}, agedTo);
+      const tooEarly = await moment();
+      await scene.ship();
+      const points: [value: string, zxid: string, time: string][] = [];
+      for (const value of ['a', 'b', 'c', 'd', 'e']) {
+        points.push([value, await scene.set(value), await moment()]);
+        if (value === 'b') await scene.ship();
+        if (value === 'c') await scene.newChain();
+      }
+      await scene.set('last');
+      await scene.ship();
+      for (const [value, zxid, time] of points) {
+        expect(await scene.restoredValue('--zxid', zxid)).toBe(value);
+        expect(await scene.restoredValue('--time', time)).toBe(value);
+      }
+      expect(await scene.restoredValue()).toBe('last');
+      for (const point of [`--time=${tooEarly}`, `--time=${await moment()}`, '--zxid=0x1', '--zxid=0xfff'])
+        expect(await scene.restore(point)).toMatchObject(failing(1, 'does not cover'));
+      expect(await scene.backup('verify')).toMatchObject(failing(0, '2 chains restored in memory; no damage'));
+    },
+  );
 
   it('closes all sessions, and continues above every zxid that a client has seen', async () => {
     const scene = await Scene.begin();

@@ -5,6 +5,8 @@ import type { Client } from '@corral/client';
 import { ZkError } from '@corral/client';
 import { formatZxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
+import { ages, checkAged, passBoundaries } from '../../../harness/aged.ts';
+import { sampled } from '../../../harness/tier.ts';
 import { Scene } from '../backups.ts';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
@@ -50,56 +52,61 @@ async function treeOf(client: Client, path = '/'): Promise<object> {
   };
 }
 
-it('every zxid since the first snapshot can be restored, and has its tree', async () => {
-  const dice = diceOf(7919);
-  const scene = await Scene.begin(settings);
-  for (const path of ['/queue', '/locks']) await scene.client.create(path);
-  await scene.ship();
-  const source = (): Source => {
-    const endpoint = { host: '127.0.0.1', port: Number(scene.admin.split(':')[1]) };
-    return { endpoint, authorization: 'ip', timeoutMs: 300_000, signal: new AbortController().signal };
-  };
-  const trees = new Map<number, object>();
-  const step = async (): Promise<void> => {
-    await write(scene.client, dice);
-    trees.set((await readPage(source())).lastZxid, await treeOf(scene.client));
-  };
-  const directory = await openStore(scene.location, {});
-  const killed = new Error('killed');
-  for (let round = 0; round < 14; round++) {
-    // Nodes with a time to live are switched on in the middle of a chain.
-    if (round === 2) await scene.stop().then(() => scene.start({ ...settings, extendedTypesEnabled: true }));
-    await step();
-    let putsLeft = round % 7;
-    const store: Store = {
-      ...directory,
-      put: (key, bytes) =>
-        putsLeft-- <= 0
-          ? Promise.reject(killed)
-          : step()
-              .then(step)
-              .then(() => directory.put(key, bytes)),
-      remove: (key) => (putsLeft < 0 ? Promise.reject(killed) : directory.remove(key)),
+it.each(sampled(ages(50), 2))(
+  'every zxid since the first snapshot can be restored, and has its tree: $age',
+  async ({ agedTo }) => {
+    const dice = diceOf(7919);
+    const scene = await Scene.begin(settings, agedTo);
+    for (const path of ['/queue', '/locks']) await scene.client.create(path);
+    await scene.ship();
+    if (agedTo !== undefined) await passBoundaries(scene.server!.port);
+    const source = (): Source => {
+      const endpoint = { host: '127.0.0.1', port: Number(scene.admin.split(':')[1]) };
+      return { endpoint, authorization: 'ip', timeoutMs: 300_000, signal: new AbortController().signal };
     };
-    const snapshotEveryMs = round >= 7 ? 0 : Infinity;
-    const shipping = { store, servers: [source()], snapshotEveryMs, notify: () => undefined };
-    await ship(shipping).catch((error: unknown) => expect(error).toBe(killed));
-  }
-  await scene.ship();
-  expect(await scene.backup('verify')).toMatchObject({ code: 0 });
-  const catalog = await readCatalog(directory);
-  const chains = await Promise.all(catalog.chains.map((head) => catalog.outline(head)));
-  const isCovered = (zxid: number): boolean =>
-    chains.some((chain) => chain.from.zxid <= zxid && zxid <= chain.end.zxid);
-  const zxids = [...trees.keys()];
-  expect([chains.length > 2, zxids.filter((zxid) => !isCovered(zxid))]).toEqual([true, []]);
-  for (let count = 0; count < 8; count++) {
-    const zxid = zxids[dice(zxids.length)];
-    const { code, err, dataDir } = await scene.restore('--zxid', formatZxid(zxid));
-    expect(code, err).toBe(0);
-    await scene.stop();
-    await scene.start({ ...settings, extendedTypesEnabled: true, dataDir });
-    expect(await treeOf(scene.client)).toEqual(trees.get(zxid));
-    expect((await scene.client.children('/locks')).children).toEqual([]);
-  }
-});
+    const trees = new Map<number, object>();
+    const step = async (): Promise<void> => {
+      await write(scene.client, dice);
+      trees.set((await readPage(source())).lastZxid, await treeOf(scene.client));
+    };
+    const directory = await openStore(scene.location, {});
+    const killed = new Error('killed');
+    for (let round = 0; round < 14; round++) {
+      // Nodes with a time to live are switched on in the middle of a chain.
+      if (round === 2) await scene.stop().then(() => scene.start({ ...settings, extendedTypesEnabled: true }));
+      await step();
+      let putsLeft = round % 7;
+      const store: Store = {
+        ...directory,
+        put: (key, bytes) =>
+          putsLeft-- <= 0
+            ? Promise.reject(killed)
+            : step()
+                .then(step)
+                .then(() => directory.put(key, bytes)),
+        remove: (key) => (putsLeft < 0 ? Promise.reject(killed) : directory.remove(key)),
+      };
+      const snapshotEveryMs = round >= 7 ? 0 : Infinity;
+      const shipping = { store, servers: [source()], snapshotEveryMs, notify: () => undefined };
+      await ship(shipping).catch((error: unknown) => expect(error).toBe(killed));
+    }
+    await scene.ship();
+    expect(await scene.backup('verify')).toMatchObject({ code: 0 });
+    const catalog = await readCatalog(directory);
+    const chains = await Promise.all(catalog.chains.map((head) => catalog.outline(head)));
+    const isCovered = (zxid: number): boolean =>
+      chains.some((chain) => chain.from.zxid <= zxid && zxid <= chain.end.zxid);
+    const zxids = [...trees.keys()];
+    expect([chains.length > 2, zxids.filter((zxid) => !isCovered(zxid))]).toEqual([true, []]);
+    for (let count = 0; count < 8; count++) {
+      const zxid = zxids[dice(zxids.length)];
+      const { code, err, dataDir } = await scene.restore('--zxid', formatZxid(zxid));
+      expect(code, err).toBe(0);
+      await scene.stop();
+      await scene.start({ ...settings, extendedTypesEnabled: true, dataDir });
+      expect(await treeOf(scene.client)).toEqual(trees.get(zxid));
+      if (agedTo !== undefined) await checkAged(scene.server!.port);
+      expect((await scene.client.children('/locks')).children).toEqual([]);
+    }
+  },
+);

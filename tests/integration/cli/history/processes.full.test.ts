@@ -4,6 +4,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { expect, it } from 'vitest';
+import { ages, ensembleAges } from '../../../harness/aged.ts';
 import type { Ensemble } from '../../../harness/ensemble.ts';
 import { startEnsemble, startServer } from '../../../harness/fixtures.ts';
 import { Random } from '../../../harness/random.ts';
@@ -14,8 +15,13 @@ import { HistoryModel } from './model.ts';
 
 const settings = { snapCount: 60, forceSync: 'no', commitLogCount: 500, snapshotSizeFactor: -1 };
 
-it.each(['apache35', 'apache36', 'apache37', 'apache38', 'apache'])('reads and repairs %s', async (kind) => {
-  const server = await startServer({ kind, settings: { ...settings, 'admin.enableServer': false } });
+const standalone = [
+  ...['apache35', 'apache36', 'apache37', 'apache38'].map((kind) => ({ kind, age: 'new', agedTo: undefined })),
+  ...ages(100).map((age) => ({ kind: 'apache', ...age })),
+];
+
+it.each(standalone)('reads and repairs $kind: $age', async ({ kind, agedTo }) => {
+  const server = await startServer({ kind, agedTo, settings: { ...settings, 'admin.enableServer': false } });
   const model = new HistoryModel(server.connectString, new Random(seed));
   {
     // Large nodes slow the snapshots down, so that they are fuzzy.
@@ -47,8 +53,10 @@ async function strandProposal(ensemble: Ensemble): Promise<Server> {
   return leader;
 }
 
-it.each(['corral', 'apache'])('follows an ensemble of %s through kills, TRUNC, SNAP and a purge', async (kind) => {
-  const ensemble = await startEnsemble([kind, kind, kind], { settings: { ...settings, snapCount: 300 } });
+const ensembles = ['corral', 'apache'].flatMap((kind) => ensembleAges.map((age) => ({ kind, ...age })));
+
+it.each(ensembles)('follows $kind through kills, TRUNC, SNAP and a purge: $age', async ({ kind, agedTo }) => {
+  const ensemble = await startEnsemble([kind, kind, kind], { agedTo, settings: { ...settings, snapCount: 300 } });
   const model = new HistoryModel(ensemble.connectString, new Random(seed));
   const sourcesOf = ({ dataDir, adminPort }: Server): string[][] => [
     ['--data-dir', dataDir],

@@ -8,6 +8,7 @@ import { logFilesIn } from '@corral/core';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Pages } from '../../../../packages/server/src/http/api/changes/pages.ts';
 import { parsePosition } from '../../../../packages/server/src/http/api/changes/position.ts';
+import { ages } from '../../../harness/aged.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { eventually } from '../../../harness/wait.ts';
 import { Scene, failing, moment } from '../../cli/backups.ts';
@@ -28,22 +29,25 @@ async function restart(scene: Scene, meanwhile?: () => void): Promise<void> {
 }
 
 describe('events', () => {
-  it('hold whole transactions and whole values, and nothing that failed or is outside the path', async () => {
-    const scene = await Scene.begin();
-    const zk = scene.client;
-    const large = randomBytes(900_000);
-    await zk.multi().create('/a', null).create('/ab', '').create('/a/é"', '\n', { mode: 'ephemeral' }).commit();
-    await expect(zk.multi().set('/a', 'no').delete('/missing').commit()).rejects.toMatchObject({ code: 'NoNode' });
-    const { mzxid, mtime } = await zk.set('/a', large);
-    await zk.close();
-    const [made, set, closed, ...rest] = (await eventsOf(urlsOf(scene), '/a')).filter((one) => one.type === 'txn');
-    expect(made.changes).toEqual([
-      { op: 'create', path: '/a', data: null, version: 0, kind: 'persistent' },
-      { op: 'create', path: '/a/é"', data: Uint8Array.of(10), version: 0, kind: 'ephemeral' },
-    ]);
-    expect([set.zxid, set.time, large.equals(set.changes[0].data!)]).toEqual([mzxid, mtime, true]);
-    expect([closed.changes, rest]).toEqual([[{ op: 'delete', path: '/a/é"' }], []]);
-  });
+  it.each(ages(5))(
+    'hold whole transactions and values, and nothing that failed or is outside the path: $age',
+    async ({ agedTo }) => {
+      const scene = await Scene.begin({}, agedTo);
+      const zk = scene.client;
+      const large = randomBytes(900_000);
+      await zk.multi().create('/a', null).create('/ab', '').create('/a/é"', '\n', { mode: 'ephemeral' }).commit();
+      await expect(zk.multi().set('/a', 'no').delete('/missing').commit()).rejects.toMatchObject({ code: 'NoNode' });
+      const { mzxid, mtime } = await zk.set('/a', large);
+      await zk.close();
+      const [made, set, closed, ...rest] = (await eventsOf(urlsOf(scene), '/a')).filter((one) => one.type === 'txn');
+      expect(made.changes).toEqual([
+        { op: 'create', path: '/a', data: null, version: 0, kind: 'persistent' },
+        { op: 'create', path: '/a/é"', data: Uint8Array.of(10), version: 0, kind: 'ephemeral' },
+      ]);
+      expect([set.zxid, set.time, large.equals(set.changes[0].data!)]).toEqual([mzxid, mtime, true]);
+      expect([closed.changes, rest]).toEqual([[{ op: 'delete', path: '/a/é"' }], []]);
+    },
+  );
 
   it('resume from Last-Event-ID, and report the progress of a quiet path', async () => {
     const scene = await Scene.begin();
