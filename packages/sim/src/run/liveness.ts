@@ -128,8 +128,11 @@ function knowsItself(cluster: Cluster, sid: number): boolean {
 
 /** A server that has lost its disk has no vote until it is synchronized, so it must not complete a majority. */
 function hasVote(cluster: Cluster, sid: number): boolean {
-  const { hasLostData, isDamaged } = cluster.auditor.ghost.server(sid);
-  return !hasLostData && !isDamaged;
+  const { ghost } = cluster.auditor;
+  const { hasLostData, isDamaged, history } = ghost.server(sid);
+  // Nor has a joiner that has heard of standalone data.
+  const awaitsData = ghost.loggedAlone > 0 && !cluster.config.members.has(sid) && history.currentEpoch === 0;
+  return !hasLostData && !isDamaged && !awaitsData;
 }
 
 function waitForService(
