@@ -2,7 +2,7 @@
 // the fields are only valid until the next one.
 
 /** The id of the open ACL, which has no entry in the ACL table. */
-export const openAclId: number = -1;
+export const openAclId = -1;
 
 export class SnapshotNode {
   /** Memory that holds path and data. */

@@ -129,9 +129,13 @@ function knowsItself(cluster: Cluster, sid: number): boolean {
 /** A server that has lost its disk has no vote until it is synchronized, so it must not complete a majority. */
 function hasVote(cluster: Cluster, sid: number): boolean {
   const { ghost } = cluster.auditor;
-  const { hasLostData, isDamaged, history } = ghost.server(sid);
+  const { hasLostData, isDamaged } = ghost.server(sid);
   // Nor has a joiner that has heard of standalone data.
-  const awaitsData = ghost.loggedAlone > 0 && !cluster.config.members.has(sid) && history.currentEpoch === 0;
+  const isJoiner = !cluster.config.members.has(sid);
+  const hasFollowed = [...ghost.established].some(([epoch, leader]) =>
+    ghost.attempt(epoch, leader)!.followers.has(sid),
+  );
+  const awaitsData = ghost.loggedAlone > 0 && isJoiner && !hasFollowed;
   return !hasLostData && !isDamaged && !awaitsData;
 }
 
