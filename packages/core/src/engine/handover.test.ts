@@ -2,6 +2,7 @@
 
 import { errorCodes } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
+import { defaultThresholds } from '../base/thresholds.ts';
 import { MemoryCluster, tickMs } from '../testing/memory-cluster.ts';
 import type { ClusterNode } from '../testing/memory-cluster.ts';
 import { open } from '../testing/test-client.ts';
@@ -48,6 +49,22 @@ describe('a handover', () => {
     for (const [i, client] of clients.entries()) expect(client.create(`/e${i}`, { flags: 1 }).err).toBe(0);
     world.cluster.pass(20 * tickMs);
     expect(clients[0].children('/')).toEqual(['a', 'e0', 'e1', 'e2', 'e3', 'zookeeper']);
+  });
+
+  test('answers the queued reads of a busy server, whenever it begins', () => {
+    for (let steps = 0, isBusy = true; isBusy; steps++) {
+      const cluster = new MemoryCluster(3);
+      for (const node of cluster.nodes.values())
+        node.replica = { thresholds: { ...defaultThresholds, clientUnitsPerTurn: 100 } };
+      cluster.start();
+      const leader = cluster.elect();
+      const client = leader.connect();
+      submitCreate(client, '/a');
+      for (let i = 0; i < 8; i++) client.submit('exists', { path: '/a', watch: false });
+      for (let step = 0; step < steps; step++) isBusy = cluster.advance();
+      handOver({ cluster, leader, clients: [client] });
+      expect([client.isClosed, client.replies().length], `after ${steps} steps`).toEqual([false, 9]);
+    }
   });
 
   test('is logged without a warning, unlike the loss of a leader', () => {

@@ -39,6 +39,8 @@ export class Connections {
   /** Connections that were paused for unsent replies, and can resume because the last flush sent them all. */
   #taken: Connection[] = [];
   #isResumeDue = false;
+  /** `hold` was called in this step, perhaps while a request was running. */
+  #isReleaseDue = false;
 
   /** `byId` must be empty. The rest of the pipeline reads this map as `ctx.connections`. */
   constructor(byId: ChurnMap<number, Connection>, parts: ConnectionParts) {
@@ -136,6 +138,7 @@ export class Connections {
   /** Stops admitting requests until `resume` or the end of the role. Requests in flight still get their replies. */
   hold(): void {
     this.#isHeld = true;
+    this.#isReleaseDue = true;
   }
 
   get isHeld(): boolean {
@@ -176,9 +179,16 @@ export class Connections {
 
   /** Resumes stalled connections if `resumeLater` was called. Runs at the end of each engine step. */
   resumeIfDue(): void {
+    if (this.#isReleaseDue) this.#releaseQueued();
     if (!this.#isResumeDue) return;
     this.#isResumeDue = false;
     this.resumeWaiting();
+  }
+
+  /** Runs the queued requests that wait only for a new event loop turn. */
+  #releaseQueued(): void {
+    this.#isReleaseDue = false;
+    for (const connection of this.#ctx.stalled) this.#parts.admission.release(connection);
   }
 
   /** Resumes connections that drained during the flush and so get no `drained` input. False if there are none. */

@@ -274,13 +274,13 @@ export class Admission {
 
   /**
    * Runs queued requests up to the next blocking one. With `withinBudget`, it also stops when the connection has used its
-   * work budget for this turn.
+   * work budget for this turn, except in a handover, which would close a connection that has requests left.
    */
   release(connection: Connection, how: 'withinBudget' | 'all' = 'withinBudget'): void {
     const { waiting, deferred } = connection;
     const { work } = this.#ctx;
     for (let next: Waiting | undefined = waiting[0]; next !== undefined && !blocks(next); next = waiting[0]) {
-      if (how === 'withinBudget' && work.mustWait(connection)) {
+      if (how === 'withinBudget' && !this.#next.isHeld && work.mustWait(connection)) {
         stallForTurn(this.#ctx, connection);
         break;
       }
