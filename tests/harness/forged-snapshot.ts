@@ -2,8 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { adler32 } from '@corral/protocol';
-import { int, long, text, vector } from './wire/jute.ts';
+import { snapshotBytes } from './snapshot.ts';
 
 export interface ForgedNode {
   readonly data?: string;
@@ -16,27 +15,24 @@ export interface ForgedNode {
 /** By path, parents first. All have the open ACL. */
 export type ForgedNodes = Readonly<Record<string, ForgedNode>>;
 
-const systemNodes: ForgedNodes = { '': {}, '/zookeeper': {}, '/zookeeper/config': {}, '/zookeeper/quota': {} };
-const openAclId = -1;
+/** The nodes that every server has come before these. */
+const firstZxid = 4;
 
-function snapshotOf(nodes: ForgedNodes): Buffer {
-  const parts = [Buffer.from('ZKSN'), int(2), long(-1), vector([]), vector([])];
-  const time = long(Date.UTC(2020, 0));
-  for (const [at, [path, node]] of Object.entries({ ...systemNodes, ...nodes }).entries()) {
-    const { data = '', version = 0, sequence = 0, aversion = 0 } = node;
-    const zxid = long(path in systemNodes ? 0 : at);
-    const stat = [zxid, zxid, time, time, int(version), int(sequence), int(aversion), long(0), zxid];
-    parts.push(text(path), text(data), long(openAclId), ...stat);
-  }
-  const body = Buffer.concat([...parts, text('/')]);
-  return Buffer.concat([body, long(adler32(body) >>> 0), text('/')]);
+function snapshotOf(zxid: number, nodes: ForgedNodes): Buffer {
+  const stored = Object.entries(nodes).map(([path, { sequence = 0, ...node }], at) => ({
+    ...node,
+    path,
+    cversion: sequence,
+    zxid: firstZxid + at,
+  }));
+  return snapshotBytes({ zxid, nodes: stored });
 }
 
 /** The content of `version-2`, by name. `zxid` must exceed the number of nodes. */
 export function forgedFiles(zxid: number, nodes: ForgedNodes, { isMember = false } = {}): Record<string, Buffer> {
   const epoch = Buffer.from(String(Math.floor(zxid / 2 ** 32)));
   return {
-    [`snapshot.${zxid.toString(16)}`]: snapshotOf(nodes),
+    [`snapshot.${zxid.toString(16)}`]: snapshotOf(zxid, nodes),
     ...(isMember && { acceptedEpoch: epoch, currentEpoch: epoch }),
   };
 }

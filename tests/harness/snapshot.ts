@@ -14,10 +14,11 @@ export interface StoredNode {
   /** The next sequence number. */
   readonly cversion?: number;
   readonly aversion?: number;
+  /** Its czxid, mzxid and pzxid. Default: the snapshot's zxid. */
+  readonly zxid?: number;
 }
 
 export interface Snapshot {
-  /** Also the czxid, mzxid and pzxid of its nodes. */
   readonly zxid: number;
   /** Parents first, without the root and the nodes that every server has. */
   readonly nodes: Iterable<StoredNode>;
@@ -27,9 +28,9 @@ export interface Snapshot {
 }
 
 const openAclId = -1;
-const systemPaths = ['', '/zookeeper', '/zookeeper/quota'];
+const time = Date.UTC(2020, 0);
 
-function record(node: StoredNode, zxid: number, time: number): Buffer {
+function record(node: StoredNode, zxid: number): Buffer {
   const { path, data = '', aclId = openAclId, version = 0, cversion = 0, aversion = 0 } = node;
   const stat = [long(zxid), long(zxid), long(time), long(time), int(version), int(cversion), int(aversion)];
   const [owner, pzxid] = [long(0), long(zxid)];
@@ -45,17 +46,21 @@ function adler32(bytes: Buffer): number {
   return b * 65536 + a;
 }
 
-export function writeSnapshot(dataDir: string, { zxid, nodes, acls = new Map(), config = '' }: Snapshot): void {
+export function snapshotBytes({ zxid, nodes, acls = new Map(), config = '' }: Snapshot): Buffer {
   const sessions = vector([]);
   const table = vector([...acls].map(([id, entries]) => Buffer.concat([long(id), acl(entries)])));
   const parts = [Buffer.from('ZKSN'), int(2), long(-1), sessions, table];
-  for (const path of systemPaths) parts.push(record({ path }, 0, 0));
-  parts.push(record({ path: '/zookeeper/config', data: config }, 0, 0));
-  for (const node of nodes) parts.push(record(node, zxid, Date.UTC(2020, 0)));
+  for (const path of ['', '/zookeeper', '/zookeeper/config', '/zookeeper/quota'])
+    parts.push(record({ path, data: path === '/zookeeper/config' ? config : '' }, 0));
+  for (const node of nodes) parts.push(record(node, node.zxid ?? zxid));
   const tree = Buffer.concat([...parts, text('/')]);
+  return Buffer.concat([tree, long(adler32(tree)), text('/')]);
+}
+
+export function writeSnapshot(dataDir: string, snapshot: Snapshot): void {
   const dir = join(dataDir, 'version-2');
   mkdirSync(dir, { recursive: true });
-  writeFileSync(join(dir, `snapshot.${zxid.toString(16)}`), Buffer.concat([tree, long(adler32(tree)), text('/')]));
+  writeFileSync(join(dir, `snapshot.${snapshot.zxid.toString(16)}`), snapshotBytes(snapshot));
 }
 
 /** Makes the data that of a member. */
