@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { marks, reproduction, runSeed } from '@corral/sim';
+import { usualSizes } from '../src/knobs/sizes.ts';
 
 const { seeds } = JSON.parse(readFileSync(new URL('../corpus.json', import.meta.url), 'utf8')) as { seeds: number[] };
 
@@ -17,6 +18,11 @@ it('the corpus breaks no rule, and reaches most coverage points', () => {
   expect(met.size, `not met: ${marks.filter((mark) => !met.has(mark)).join('; ')}`).toBeGreaterThan(0.8 * marks.length);
 });
 
+/** These seeds were found with the server's own sizes. */
+const knobs = Object.keys(usualSizes)
+  .map((name) => `${name}=0`)
+  .join(',');
+
 it.each([
   ['the disk budget delays an append under a short syncLimit', 47045371],
   ['a triggered write is pending when the clients become idle', 47059124],
@@ -27,5 +33,5 @@ it.each([
   ['an observer needs a snapshot after a handover', 226483757],
   ['a slow learner receives one transaction between each commit and the check of its lag', 86853067],
 ])('no rule breaks when %s', (_, seed) => {
-  expect(runSeed(seed).verdict, reproduction(seed)).toBe('pass');
+  expect(runSeed(seed, { knobs }).verdict, reproduction(seed, { knobs })).toBe('pass');
 });
