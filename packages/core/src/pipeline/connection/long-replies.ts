@@ -12,8 +12,6 @@ import type { WorkBudget } from './work-budget.ts';
 
 /** Above a socket's high-water mark, so that a backlog of this size always ends with a `drained` input. */
 const sliceBytes = 128 << 10;
-/** A client that has closed its session still gets this much of its replies. */
-const farewellBytesMax = 4 << 20;
 
 const hasRoom = ({ link }: Connection): boolean => link.backlog + link.out.length < sliceBytes;
 
@@ -78,10 +76,8 @@ export class LongReplies implements ChangeGuard {
 
   /** Ends the queue of a connection that is about to close, so that its output buffer can be sent. */
   close(connection: Connection): void {
-    const { queue, state } = connection;
-    if (queue === undefined) return;
-    if (state === 'ending' && queue.unsentBytes <= farewellBytesMax) queue.advance(Infinity);
-    else queue.beforeFlush();
+    if (connection.queue === undefined) return;
+    connection.queue.beforeFlush();
     this.#remove(connection);
   }
 

@@ -39,10 +39,6 @@ export class ReplyQueue {
     return this.#pieces.filter((piece) => piece instanceof LongRead);
   }
 
-  get unsentBytes(): number {
-    return this.#pieces.reduce((sum, piece) => sum + piece.unsentBytes, 0);
-  }
-
   get heldBytes(): number {
     return this.#pieces.reduce((sum, piece) => sum + piece.heldBytes, 0);
   }

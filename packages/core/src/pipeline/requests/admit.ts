@@ -14,7 +14,7 @@ import {
 } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { isAdmitted } from './auth.ts';
-import { mustStall, stallForTurn } from './back-pressure.ts';
+import { closesTooEarly, mustStall, stallForTurn } from './back-pressure.ts';
 import type { Load } from './back-pressure.ts';
 import { receiveName } from './client-name.ts';
 import { blocks } from '../connection/connection.ts';
@@ -93,7 +93,9 @@ export class Admission {
       let length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
       if (connection.state === 'greeting') length += keeper.uncountedBytes(bytes, at, end);
       if (refusesFrame(this.#ctx, connection, length, this.#next)) this.#ctx.disconnect(connection);
-      if (!connection.isOpen || end - at - 4 < length || mustStall(this.#ctx, this.#next, connection, length)) break;
+      if (!connection.isOpen || end - at - 4 < length) break;
+      const mustFollow = closesTooEarly(connection, bytes, at + 4, at + 4 + length);
+      if (mustStall(this.#ctx, this.#next, connection, length, mustFollow)) break;
       at += 4 + length;
       const before = work.spent;
       this.#frame(connection, bytes, at - length, at);

@@ -1,5 +1,6 @@
 // Decides when the admit stage stops reading requests from a connection.
 
+import { intAt, opcodes } from '@corral/protocol';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 
@@ -24,8 +25,17 @@ export interface Load {
   readonly isThrottled: boolean;
 }
 
-/** Applies back-pressure if too many requests are in flight or the client does not read its replies. */
-export function mustStall(ctx: Context, load: Load, connection: Connection, length: number): boolean {
+/**
+ * Applies back-pressure if too many requests are in flight or the client does not read its replies. A request
+ * with `mustFollow` waits for the connection's deferred reads.
+ */
+export function mustStall(
+  ctx: Context,
+  load: Load,
+  connection: Connection,
+  length: number,
+  mustFollow: boolean,
+): boolean {
   const { link } = connection;
   const { options, memory } = ctx;
   const outputMax = memory.isOutputScarce
@@ -33,6 +43,7 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
     : options.outputBytesMax;
   if (connection.queue !== undefined || link.out.length + link.backlog > outputMax) connection.stalled = 'output';
   else if (
+    mustFollow ||
     load.isHeld ||
     load.isThrottled ||
     connection.isAuthenticating ||
@@ -47,6 +58,19 @@ export function mustStall(ctx: Context, load: Load, connection: Connection, leng
   ctx.stalled.add(connection);
   link.pause();
   return true;
+}
+
+/**
+ * True if bytes[start, end) is a closeSession behind a deferred multiRead. That read may start a long reply, which the
+ * end of the connection would cut off.
+ */
+export function closesTooEarly(connection: Connection, bytes: Uint8Array, start: number, end: number): boolean {
+  if (connection.deferred === 0) return false;
+  const opcodeAt = start + (connection.wideXids === undefined ? 4 : 8);
+  if (opcodeAt + 4 > end || intAt(bytes, opcodeAt) !== opcodes.closeSession) return false;
+  return connection.waiting.some(
+    (one) => one.kind === 'frame' && intAt(one.bytes, one.start + 4) === opcodes.multiRead,
+  );
 }
 
 /** Pauses a connection until the next event loop turn. */

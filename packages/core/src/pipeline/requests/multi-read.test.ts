@@ -157,12 +157,15 @@ describe('a long reply', () => {
     expect([multiResults(slow.replies()[0]).length, slow.isClosed, stopped.isClosed]).toEqual([8, false, true]);
   });
 
-  test('still reaches a client that has closed its session behind it', () => {
+  test('still reaches a client that has closed its session behind it, and so do later replies', () => {
     const { writer } = withMegabyte();
     writer.submit('setData', { path: '/', data: null, version: -1 });
-    submit(writer, times(4, get('/big')));
+    submit(writer, times(3, get('/big')));
+    submit(writer, times(6, get('/big')));
+    writer.submit('setData', { path: '/', data: null, version: -1 });
     writer.submit('closeSession', {});
-    expect(writer.replies().map(({ err }) => err)).toEqual([Ok, Ok, Ok]);
+    expect(writer.replies().map(({ err }) => err)).toEqual([Ok, Ok, Ok, Ok, Ok]);
+    expect(writer.isClosed).toBe(true);
   });
 
   test("passes a client thread that has a smaller share of the memory, and precedes the thread's cached replies", () => {
