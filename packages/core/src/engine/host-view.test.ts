@@ -1,4 +1,4 @@
-// What a host reads from an engine, and tells it, besides the traffic: for its status, its settings and its shutdown.
+// The parts of an engine that serve the status, the settings and the shutdown of its host.
 
 import { openAcl } from '@corral/protocol';
 import { expect, test } from 'vitest';

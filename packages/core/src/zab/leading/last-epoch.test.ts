@@ -2,7 +2,7 @@ import { encodeText, epochMax } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { started } from '../../testing/started-cluster.ts';
 
-test('after the last epoch nobody leads, and the log says what to do', () => {
+test('after the last epoch no server leads, and the log names the remedy', () => {
   const { cluster, leader, others } = started();
   leader.connect().create('/a');
   for (const node of cluster.nodes.values()) {
