@@ -3,6 +3,8 @@
 import { connect } from '@corral/client';
 import { describe, expect, it } from 'vitest';
 import { bothBackends } from './backends.ts';
+import { apiServer } from './http.ts';
+import { asSuper, superDigest } from './operations.ts';
 
 const aclWith = (perms: string) => [{ scheme: 'world', id: 'anyone', perms }];
 
@@ -99,4 +101,14 @@ describe.each(await bothBackends())('$backend', ({ server, http, isLocal }) => {
       });
     }
   });
+});
+
+it('the first change of the ACL of /zookeeper/config takes its tag, although that has version -1', async () => {
+  await using server = await apiServer(superDigest);
+  const query = { path: '/zookeeper/config' };
+  const http = asSuper(server.http);
+  const { etag } = (await http.send('GET /acl', { query })).headers;
+  expect(etag).toMatch(/^"-1-/);
+  const put = () => http.with({ 'if-match': etag }).send('PUT /acl', { query, body: { acl: aclWith('rw') } });
+  expect([(await put()).status, (await put()).status]).toEqual([200, 412]);
 });

@@ -3,7 +3,8 @@
 
 import { ProblemError } from '@corral/api';
 import type { Preconditions, ProblemExtras, Stat } from '@corral/api';
-import { anyVersion, errorCodes, farVersion, unmatchableAclText } from '@corral/protocol';
+import { anyVersion, errorCodes, farVersion, systemPaths, unmatchableAclText } from '@corral/protocol';
+import { fullPath } from '../common/chroot.ts';
 import { statJson } from '../common/values.ts';
 import type { TreeCall } from '../context/call.ts';
 import { problemOfCode } from '../session/session.ts';
@@ -91,7 +92,8 @@ export async function writeIf<T>(
 ): Promise<T> {
   let expected = await expectedOf(call, conditions, path, field);
   for (let attempt = 1; ; attempt++) {
-    if (field === 'aversion' && expected.version === anyVersion) return await refuseAcl(path, write);
+    if (field === 'aversion' && expected.version === anyVersion && !isConfig(call, path))
+      return await refuseAcl(path, write);
     try {
       return await write(expected);
     } catch (error) {
@@ -103,6 +105,9 @@ export async function writeIf<T>(
     }
   }
 }
+
+/** The ACL of this node is at -1 in every new ensemble. Its tag is compared before the write, but not atomically. */
+const isConfig = ({ tree }: TreeCall, path: string): boolean => fullPath(tree.chroot, path) === systemPaths.config;
 
 /** Sends a write that must fail, so that only a caller with the permission for it learns the version. */
 async function refuseAcl<T>(path: string, write: (expected: Expected) => Promise<T>): Promise<T> {
