@@ -93,7 +93,8 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], knobs: Knobs): T
     if (hasSmallLimits(knobs)) checkSize(ghost, request.asked, payload.length, knobs);
     const describeLogged = request.asked.question.kind === 'keeper' ? describeParts : describeTxn;
     const found = describeLogged(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
-    const expected = performed(model, request, txn, knobs);
+    // Apache lists the ephemerals of a closed session whatever their size, or never.
+    const expected = performed(model, request, txn, ghost.apache.has(leader) ? { ...knobs, listedBytesMax: 0 } : knobs);
     if (expected === found) continue;
     const facts = `transaction ${hex(zxid)} is "${found}"; ${request.client.user} requested ${describeRequest(request.asked.question)}`;
     ghost.fail(
