@@ -1,6 +1,6 @@
 // A standalone server: a write is committed as soon as it is durable locally.
 
-import { counterOf, epochOf } from '@corral/protocol';
+import { epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { Engine } from './engine.ts';
 import type { Host, Input } from '../contract/effects.ts';
@@ -33,13 +33,14 @@ export class Replica extends Engine {
       () => state.tree.lastZxid,
       batchBytesMax(inFlightBytesMax(options)),
     );
+    let epoch = epochOf(state.tree.lastZxid);
     this.pipeline = new Pipeline(options, host, state, {
       kind: 'leading',
       roster: { key, isAllCorral: true },
       lastZxid: state.tree.lastZxid,
       propose: (header, txn, digest) => {
         this.#proposed++;
-        if (counterOf(header.zxid) === 1 && header.zxid > 1) host.enterEpochAlone?.(epochOf(header.zxid));
+        if (epochOf(header.zxid) > epoch) host.enterEpochAlone?.((epoch = epochOf(header.zxid)));
         const out = this.#broadcast.log(header.zxid);
         const start = appendRecord(out, header, txn, digest);
         moveData(txn, out.bytes, start);

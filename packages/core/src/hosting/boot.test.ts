@@ -84,6 +84,7 @@ test('a standalone server gives the data of a member a new history id, and refus
 
 test.each([
   [{}, 5],
+  [{ acceptedEpoch: '4', currentEpoch: '4' }, 5],
   [{ acceptedEpoch: '5', currentEpoch: '5' }, undefined],
 ])('a standalone server in a later epoch, with the files %j, is the only voter of epoch %s', (content, onlyVoter) => {
   const files = filesWith(content);

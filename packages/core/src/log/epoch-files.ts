@@ -108,9 +108,11 @@ function recordOnlyVoter(files: Files, dir: string, epoch: number): void {
     files.writeDurably(`${dir}/${onlyVoterFile}`, encodeText(String(epoch)));
 }
 
-/** Lets empty voters join a standalone server later. A member that still has its epoch files may run alone by mistake. */
+/** Lets empty voters join a standalone server later. A member that is still in its own epoch may run alone by mistake. */
 export function recordStandalone(files: Files, dir: string, lastZxid: Zxid): void {
-  if (!files.list(dir).includes('currentEpoch')) recordOnlyVoter(files, dir, epochOf(lastZxid));
+  const epoch = epochOf(lastZxid);
+  const isBeyondFiles = Number(readText(files, dir, 'acceptedEpoch')) < epoch;
+  if (isBeyondFiles || !files.list(dir).includes('currentEpoch')) recordOnlyVoter(files, dir, epoch);
 }
 
 /**

@@ -1,5 +1,5 @@
 // Corral up to 0.3.0 wrote whole ids into a snapshot's ACL table, but only their low 32 bits into its nodes. The table
-// comes first, so it tells which id a node meant.
+// comes first, so a node's whole id can be looked up.
 
 import { openAclId } from './snapshot-node.ts';
 

@@ -11,9 +11,9 @@ import { RestoredState } from './restored-state.ts';
 import { snapshotOf } from './snapshots.ts';
 
 const intMax = 2 ** 31 - 1;
-type Step = readonly [txn: Txn, isRight: boolean];
+type Step = readonly [txn: Txn, digest: 'right' | 'wrapped' | 'as before' | 'wrong'];
 
-const set: Txn = { kind: 'setData', code: 5, path: '/', data: null, version: 1 };
+const other: Txn = { kind: 'setData', code: 5, path: '/zookeeper', data: null, version: 1 };
 
 function create(parentCversion: number): Txn {
   const node = { path: `/n${parentCversion}`, data: null, acl: openAcl, ephemeral: false, ttlMs: 0 };
@@ -30,35 +30,54 @@ function loaded(creates: number): RestoredState {
   return state;
 }
 
+/** The change of the digest if the root had this counter and pzxid. */
+function errorOf({ tree }: RestoredState, creates: number, zxid: number): bigint {
+  const [root, right] = [tree.find('/'), tree.digest.value];
+  const digestWith = (counter: number, pzxid: number): bigint => {
+    tree.setCreates(root, counter, pzxid);
+    tree.digest.settle();
+    return tree.digest.value;
+  };
+  const pzxid = tree.pzxid(root);
+  const wrong = digestWith(creates, zxid);
+  digestWith(intMax, pzxid);
+  return wrong - right;
+}
+
 /** The mismatches that a replay and a learner count. */
 function mismatches(creates: number, steps: readonly Step[]): number[] {
   const [replayed, learned] = [loaded(creates), loaded(creates)];
   const { stats } = new MemoryReplica().replica.pipeline.ctx;
   const digests = new RecordedDigests(true, 0);
-  for (const [index, [txn, isRight]] of steps.entries()) {
+  let error = 0n;
+  for (const [index, [txn, kind]] of steps.entries()) {
     const header = { clientId: 1n as SessionId, cxid: 0, zxid: (index + 1) as Zxid, time: 0 };
     learned.apply(header, txn);
-    const digest = { version: digestVersion, value: learned.tree.digest.value + (isRight ? 0n : 1n) };
+    if (kind === 'wrapped' && txn.kind === 'create') error = errorOf(learned, txn.parentCversion, header.zxid);
+    else if (kind !== 'as before') error = kind === 'right' ? 0n : 1n;
+    const digest = { version: digestVersion, value: learned.tree.digest.value + error };
     digests.agree(header.zxid, digest, { tree: learned.tree, stats });
     replayed.txn(header, txn, digest);
   }
   return [replayed.digestMismatches, stats.digestMismatches];
 }
 
-describe('a wrong digest', () => {
+describe('a digest that differs', () => {
   const wrapping: Step[] = [
-    [create(intMax), true],
-    [create(-intMax - 1), false],
-    [set, false],
+    [create(intMax), 'right'],
+    [create(-intMax - 1), 'wrapped'],
+    [other, 'as before'],
+    [create(-intMax), 'wrapped'],
   ];
 
-  test('proves nothing after a create below a used-up counter, or a snapshot that has one', () => {
+  test("by Apache's error below a used-up counter is no mismatch", () => {
     expect(mismatches(intMax - 1, wrapping)).toEqual([0, 0]);
-    expect(mismatches(intMax, [[set, false]])).toEqual([0, 0]);
   });
 
-  test('counts before that, and again after a right one', () => {
-    expect(mismatches(intMax - 1, [[create(intMax), false]])).toEqual([1, 1]);
-    expect(mismatches(intMax - 1, [...wrapping, [set, true], [set, false]])).toEqual([1, 1]);
+  test('in any other way is one, however many counters are used up', () => {
+    const diverged: Step[] = [other, create(-intMax - 1), create(-intMax)].map((txn) => [txn, 'wrong']);
+    expect(mismatches(intMax, diverged)).toEqual([3, 3]);
+    expect(mismatches(intMax - 1, [...wrapping, [other, 'wrong']])).toEqual([1, 1]);
+    expect(mismatches(intMax - 1, [...wrapping, [other, 'right'], [create(-intMax + 1), 'wrong']])).toEqual([1, 1]);
   });
 });

@@ -39,7 +39,7 @@ export class RecordedDigests {
   /** Compares the tree with a transaction's digest, and counts mismatches. Undefined if they are not comparable. */
   agree(zxid: Zxid, digest: TxnDigest | undefined, { tree, stats }: Replicated): boolean | undefined {
     if (!this.#isEnabled || digest?.version !== digestVersion || zxid < this.comparableFrom) return undefined;
-    const agrees = tree.digest.agreesWith(digest.value);
+    const agrees = tree.digest.agreesWith(digest.value, zxid);
     if (agrees === false) stats.digestMismatches++;
     return agrees;
   }

@@ -225,7 +225,7 @@ export class DataTree extends ReadView {
   #countCreate(parent: number, parentCversion: number, zxid: Zxid): void {
     const n = this.nodes;
     const next = parentCversion === -1 ? (n.get(parent, int.cversion) + 1) | 0 : parentCversion;
-    if (n.get(parent, int.cversion) === counterMax) this.digest.counterUsedUp();
+    if (n.get(parent, int.cversion) === counterMax) this.digest.counterWrapped(parent, next, zxid);
     if (next > n.get(parent, int.cversion)) this.setCreates(parent, next, zxid);
     else this.guard?.beforeChange(parent); // the parent may still gain a child
   }
@@ -331,7 +331,6 @@ export class DataTree extends ReadView {
     const node = this.#loader.load(from, this.acls.acquireStored(from.aclId));
     this.dataBytes += from.pathEnd - from.pathStart + Math.max(0, from.dataLength);
     if ((from.ownerHigh | from.ownerLow) !== 0) this.#index(node);
-    if (from.cversion === counterMax) this.digest.counterUsedUp();
     this.digest.loaded(node, from, this.#loader.viewOf(from.bytes));
   }
 

@@ -90,9 +90,14 @@ export class TreeDigest {
   readonly sum = new DigestSum();
   /**
    * Apache's leader hashes the parent of a create with a sequence counter that has wrapped, although its tree keeps
-   * `counterMax`. Each digest builds on the one before, so all are wrong until it has no write in flight.
+   * `counterMax`. Each digest builds on the one before, so the error stays until it has no write in flight. This is that
+   * error in the last logged digest; undefined unless its first occurrence was exactly as predicted.
    */
-  #isLogInDoubt = false;
+  #apacheError: bigint | undefined;
+  /** True if a node whose counter is used up has changed since that digest, which changes the error. */
+  #mayErrorChange = false;
+  /** The last transaction with a wrapped counter, and that counter by parent. */
+  #wrapped = { zxid: 0, counters: new Map<number, number>() };
 
   constructor(nodes: NodeStore, native?: NativeCrc32) {
     this.#native = native;
@@ -111,20 +116,44 @@ export class TreeDigest {
   /** Compares the tree with the digest that this server has proposed. */
   is({ high, low }: DigestHalves): boolean {
     const { halves } = this.sum;
-    this.#isLogInDoubt = false;
+    this.#apacheError = undefined;
     return halves.high === high && halves.low === low;
   }
 
-  /** Compares the tree with the digest of the last transaction. Undefined if a mismatch proves nothing. */
-  agreesWith(logged: bigint): boolean | undefined {
-    if (logged !== this.value) return this.#isLogInDoubt ? undefined : false;
-    this.#isLogInDoubt = false;
-    return true;
+  /** Compares the tree with the digest of the last transaction. Undefined if they differ by Apache's known error. */
+  agreesWith(logged: bigint, zxid: number): boolean | undefined {
+    const known = this.#apacheError;
+    const mayChange = this.#mayErrorChange;
+    this.#apacheError = undefined;
+    this.#mayErrorChange = false;
+    const { value } = this;
+    if (logged === value) return true;
+    const error = BigInt.asIntN(64, logged - value);
+    const isApaches = known === undefined ? error === this.#firstError(zxid) : error === known || mayChange;
+    if (!isApaches) return false;
+    this.#apacheError = error;
+    return undefined;
   }
 
-  /** Call for a create below a node whose sequence counter is used up, and for such a node in a snapshot. */
-  counterUsedUp(): void {
-    this.#isLogInDoubt = true;
+  /** Call for a create below a node whose sequence counter is used up. `counter` is that of the transaction. */
+  counterWrapped(parent: number, counter: number, zxid: number): void {
+    if (this.#wrapped.zxid !== zxid) this.#wrapped = { zxid, counters: new Map() };
+    this.#wrapped.counters.set(parent, counter);
+    this.#noteChange(parent);
+  }
+
+  /** Apache's error in the digest of the last transaction, if the one before had none. */
+  #firstError(zxid: number): bigint {
+    let error = 0;
+    if (this.#wrapped.zxid === zxid)
+      for (const [parent, counter] of this.#wrapped.counters)
+        if (this.#nodes.isLive(parent)) error += (this.#compute(parent, zxid, counter) >>> 0) - (this.of(parent) >>> 0);
+    return BigInt(error);
+  }
+
+  #noteChange(node: number): void {
+    if (this.#apacheError !== undefined && this.#nodes.get(node, int.cversion) === counterMax)
+      this.#mayErrorChange = true;
   }
 
   /** The CRC-32 that a node contributes to the tree digest. */
@@ -177,6 +206,7 @@ export class TreeDigest {
 
   /** Rehashes the Stat of a node, reusing the CRC of its path and data. */
   refresh(node: number): void {
+    this.#noteChange(node);
     const before = this.#nodes.get(node, int.digest);
     const after = this.#nodes.startsWith(node, excludedBytes, 0, excludedBytes.length) ? 0 : this.#compute(node);
     this.#nodes.set(node, int.digest, after);
@@ -184,6 +214,7 @@ export class TreeDigest {
   }
 
   remove(node: number): void {
+    this.#noteChange(node);
     this.sum.replace(this.#nodes.get(node, int.digest), 0);
     this.#nodes.set(node, int.digest, 0);
   }
@@ -199,7 +230,7 @@ export class TreeDigest {
     return this.withData(crc, slab.bytes(address, length));
   }
 
-  #compute(node: number): number {
+  #compute(node: number, pzxid?: number, cversion?: number): number {
     const ints = this.#nodes.ints(node);
     const longs = this.#nodes.longs(node);
     const i = this.#nodes.row(node);
@@ -208,11 +239,11 @@ export class TreeDigest {
       ints[i + int.content],
       longs[l + long.czxid],
       longs[l + long.mzxid],
-      longs[l + long.pzxid],
+      pzxid ?? longs[l + long.pzxid],
       longs[l + long.ctime],
       longs[l + long.mtime],
       ints[i + int.version],
-      ints[i + int.cversion],
+      cversion ?? ints[i + int.cversion],
       ints[i + int.aversion],
       ints[i + int.ownerHigh],
       ints[i + int.ownerLow],

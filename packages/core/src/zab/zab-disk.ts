@@ -186,8 +186,8 @@ export class ZabDisk {
     const { last } = this.#local.history;
     const name = `discarded-${zxidHex(last)}`;
     const meaning =
-      epochOf(last) === 0
-        ? 'They were committed by a standalone server, and the ensemble does not serve them'
+      epochOf(last) === 0 || epochOf(last) === this.#local.epochs.onlyVoter
+        ? 'They were committed by a standalone server or a lone voter, and the ensemble does not serve them'
         : 'After a leader failure they are uncommitted; after a restore or a loss of data they may be the only copy';
     const what = `${kind} to ${formatZxid(to)} removes transactions up to ${formatZxid(last)} that the leader may lack`;
     this.#local.note('warn', `${what}: they are kept in version-2/${name}. ${meaning}`);

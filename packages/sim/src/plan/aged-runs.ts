@@ -1,4 +1,4 @@
-// Which runs begin old. The choice has its own random stream, so that it changes no other run.
+// The choice of the runs that begin old. It has its own random stream, so that it changes no other run.
 
 import type { Random } from '../base/random.ts';
 import { drawAge } from '../knobs/age.ts';
