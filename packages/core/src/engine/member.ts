@@ -14,9 +14,8 @@ import type {
 import { Engine } from './engine.ts';
 import { isEnsembleInput } from '../contract/effects.ts';
 import type { EnsembleHost, Entry, Input, Moment, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
-import { appendRawRecord, appendRecord } from '../log/log-codec.ts';
+import { appendRawRecord } from '../log/log-codec.ts';
 import { readTxnPayload } from '../log/txn-codec.ts';
-import { moveData } from '../log/txn-views.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import { reportSessionTxn } from '../pipeline/writes/apply.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
@@ -42,6 +41,7 @@ import type {
 import type { NoVoteReason } from '../zab/vote-right.ts';
 import { incomingSnapshot } from './incoming-snapshot.ts';
 import { warnOfLag } from './lag-warning.ts';
+import { leadingOrdering } from './leading-ordering.ts';
 import { stateBeside } from './second-tree.ts';
 
 /** The state on a member's disk when it starts. */
@@ -257,21 +257,7 @@ export class Member extends Engine implements Application {
   lead(ordering: Ordering): void {
     const owners = this.#pendingHandover.take(this.#ensemble.sid, epochOf(ordering.epochStart), this.now);
     this.reaper = new Reaper(this.state.tree, this.options);
-    const leading: PipelineOrdering = {
-      kind: 'leading',
-      lastZxid: ordering.epochStart,
-      rejectsClients: !this.#ensemble.leaderServes,
-      propose: (header, txn, digest) => {
-        const out = ordering.begin(header.zxid);
-        const start = appendRecord(out, header, txn, digest);
-        moveData(txn, out.bytes, start);
-        return ordering.end(header.zxid, out.bytes.subarray(start, out.length - 1));
-      },
-      confirm: (done) => ordering.confirm(done),
-      moved: (session, from) => ordering.moved(session, from),
-      plan: (request, zxid) => ordering.plan(request, request.version, zxid),
-      reconfigure: (zxid, config) => ordering.reconfigure(zxid, config),
-    };
+    const leading = leadingOrdering(ordering, this.#ensemble.leaderServes);
     // With leaderServes=no, the clients that this server had as a follower are disconnected.
     this.#serve(leading, owners !== undefined && this.#ensemble.leaderServes, owners);
   }

@@ -11,7 +11,7 @@ import { copyMarks, copyOf } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
 import { cutKept, keepHistory } from '../log/kept-history.ts';
-import { newestLogFile, recordHistory } from '../log/newest-log.ts';
+import { newestLogFile } from '../log/newest-log.ts';
 import type { Retained } from '../log/purge.ts';
 import { recover } from '../log/recovery.ts';
 import { retireHistory } from '../log/retire-history.ts';
@@ -173,7 +173,7 @@ export class Disk {
     yield this.storage.pause;
     const { missingFile } = recover(this.storage.files, { ...this.dirs, needsAllFiles }, makeTarget);
     // The old list is the only sign of a missing file, and the next start must find it too.
-    if (missingFile === undefined) this.#recordFiles();
+    if (missingFile === undefined) this.#newestLog.recordAll();
   }
 
   /** Runs an operation that rewrites the history, after canceling pending snapshots newer than `lastKept`. */
@@ -195,14 +195,7 @@ export class Disk {
   *#withLogClosed(work: () => void): Steps {
     yield* this.#log.close();
     yield* this.#blocking(work);
-    this.#recordFiles();
-  }
-
-  #recordFiles(): void {
-    // A background snapshot may have been renamed without a directory sync yet.
-    this.storage.files.syncDir(this.dirs.snapDir);
-    recordHistory(this.storage.files, this.dirs);
-    this.#newestLog.load();
+    this.#newestLog.recordAll();
   }
 
   /** Runs synchronous file I/O. It blocks the event loop, so pending input events are handled first. */

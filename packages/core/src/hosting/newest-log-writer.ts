@@ -2,7 +2,14 @@
 // append waits only for a pending copy there, and the file in the snapshot directory follows in the background.
 
 import type { HistoryDirs } from '../log/files.ts';
-import { listedPaths, newestLogContent, newestLogFile, pendingFile, withoutPurged } from '../log/newest-log.ts';
+import {
+  listedPaths,
+  newestLogContent,
+  newestLogFile,
+  pendingFile,
+  recordHistory,
+  withoutPurged,
+} from '../log/newest-log.ts';
 import { writeAtomically } from './atomic-file.ts';
 import { Lane } from './lane.ts';
 import { wait } from './steps.ts';
@@ -44,6 +51,14 @@ export class NewestLogWriter {
     this.#isStored = files.list(this.#dirs.snapDir).includes(newestLogFile);
     this.#hasPending = files.list(this.#dirs.logDir).includes(pendingFile);
     return (this.#paths = listedPaths(files, this.#dirs));
+  }
+
+  /** Lists the files anew, after a TRUNC, a SNAP or a recovery has changed them. */
+  recordAll(): void {
+    // A background snapshot may have been renamed without a directory sync yet.
+    this.#storage.files.syncDir(this.#dirs.snapDir);
+    recordHistory(this.#storage.files, this.#dirs);
+    this.load();
   }
 
   /** `log` must have durable records. */

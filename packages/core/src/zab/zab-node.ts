@@ -165,16 +165,12 @@ export class ZabNode implements RoleOwner {
 
   #begin(leader: number): void {
     invariant(this.#app.hasWholeTree, 'a role begins with a whole tree');
-    const { sid, peerType } = this.local.options;
-    if (this.#isReadOnly) {
-      this.#isReadOnly = false;
-      this.#app.stop();
-    }
+    const { sid } = this.local.options;
+    if (this.#isReadOnly) this.#app.stop();
+    this.#isReadOnly = false;
     this.disk.roleChanged();
     this.leaderSid = leader;
-    // A voter of the committed or the proposed configuration follows, because commits need quorums of both.
-    const isObserver = !this.local.quorums.isVoter(sid) && (this.local.quorums.knows(sid) || peerType === 'observer');
-    const kind = isObserver ? 'observing' : 'following';
+    const kind = learnerKindOf(this.local);
     const role = leader === sid ? this.#roles.leader(this.#parts) : this.#roles.learner(this.#parts, leader, kind);
     this.#enter(role.kind, role);
     // A leader must start before it adopts connections accepted during the election. A learner closes them, then dials.
@@ -245,8 +241,7 @@ export class ZabNode implements RoleOwner {
   /** Starts the next election or role, once the disk is idle, the tree is whole and the backoff has passed. */
   #continueWhenIdle(): void {
     if (this.#state !== 'leaving' || !this.disk.isIdle || this.#app.stall !== undefined) return;
-    // A server that is shutting down needs no tree.
-    if (this.#backoff.until === Infinity) return;
+    if (this.#backoff.until === Infinity) return; // shutting down, so no tree is needed
     if (!this.#app.hasWholeTree) return this.disk.restoreTree();
     if (this.local.now < this.#backoff.until) return;
     this.#lookingSince = this.local.now;
@@ -349,6 +344,12 @@ export class ZabNode implements RoleOwner {
     this.#host.dial(++this.#dials, 'quorum', addresses);
     return this.#dials;
   }
+}
+
+/** A voter of the committed or the proposed configuration follows, because commits need quorums of both. */
+function learnerKindOf({ quorums, options: { sid, peerType } }: MemberState): 'following' | 'observing' {
+  const isObserver = !quorums.isVoter(sid) && (quorums.knows(sid) || peerType === 'observer');
+  return isObserver ? 'observing' : 'following';
 }
 
 /** Time without a leader before read-only mode begins. */
