@@ -32,6 +32,7 @@ it.each([
   ['a leader that succeeds itself applies its history before its currentEpoch is durable', 226480355],
   ['an observer needs a snapshot after a handover', 226483757],
   ['a slow learner receives one transaction between each commit and the check of its lag', 86853067],
+  ['an Apache leader truncates the only transaction of an epoch', 1200975],
 ])('no rule breaks when %s', (_, seed) => {
   expect(runSeed(seed, { knobs }).verdict, reproduction(seed, { knobs })).toBe('pass');
 });

@@ -178,7 +178,8 @@ export function truncationRequested(ghost: Ghost, view: ServerView, epoch: numbe
  */
 export function checkTruncPoint(ghost: Ghost, leader: number, sync: LearnerSync, to: number): void {
   const { learner, epoch, reportedLast } = sync;
-  if ([epochOfZxid(ghost.lastTxnAt(to)), epoch].includes(epochOfZxid(reportedLast))) return;
+  // Apache may name the point by the start of an epoch, which also stands for the last transaction before it.
+  if ([epochOfZxid(to), epochOfZxid(ghost.lastTxnAt(to)), epoch].includes(epochOfZxid(reportedLast))) return;
   const facts = `leader ${leader} of epoch ${epoch} truncates server ${learner.sid} from ${hex(reportedLast)} to ${hex(to)}`;
   ghost.fail(79, 'TRUNC within an epoch', facts);
 }
