@@ -14,9 +14,9 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   },
   BadArguments: {
     meaning:
-      'The tree or the watches are at their limit, or the request is invalid: a path that is not allowed, a TTL out of bounds, a bad membership, or malformed access rules.',
+      'The tree or the watches are at their limit, a multiRead would return too much, or the request is invalid: a path that is not allowed, a TTL out of bounds, a bad membership, or malformed access rules.',
     advice:
-      "if corral doctor reports a full tree, delete nodes or raise treeBytesMax; the server's log names a limit of watches; otherwise check the arguments with --help",
+      "if corral doctor reports a full tree, delete nodes or raise treeBytesMax; the server's log names a limit of watches or replies; otherwise check the arguments with --help",
   },
   BadVersion: {
     meaning: 'Another client changed the node after you read it: every write increments its version.',
@@ -104,7 +104,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   },
   TooLarge: {
     meaning: 'A request or reply is larger than what is allowed.',
-    advice: 'store less in one node, or raise jute.maxbuffer on the servers',
+    advice:
+      "for a request, store less in one node, or raise jute.maxbuffer on the servers; for a reply, read less at once, or raise the client's maxReplyBytes",
   },
   Unimplemented: {
     meaning: 'The server is too old for this operation, or has it disabled.',

@@ -154,7 +154,10 @@ export function toWireVersion(version: Version): number {
   // A version beyond 32 bits would be truncated on the wire, and could match the wrong version.
   if (!isInt32(version)) throw new TypeError(`a version must be a 32-bit integer or 'any', not ${String(version)}`);
   // On the wire, -1 means "any version", which would silently make a conditional write unconditional.
-  if (version === anyVersion) throw new TypeError("version -1 cannot be matched; pass 'any' to match every version");
+  if (version === anyVersion)
+    throw new TypeError(
+      "version -1 cannot be matched; pass 'any' to match every version, or use update for a node that is at -1",
+    );
   return version;
 }
 

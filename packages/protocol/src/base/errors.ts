@@ -24,7 +24,7 @@ export const errorTable = {
   BadArguments: {
     code: -8,
     meaning:
-      'invalid path, flags, TTL, reconfiguration or access rules, or the tree (treeBytesMax) or the watches are at their limit',
+      'invalid path, flags, TTL, reconfiguration or access rules, or the tree (treeBytesMax) or the watches are at their limit, or a reply would exceed multiRead.maxResponseBytes',
   },
   InvalidState: { code: -9, meaning: 'used by the C client only' },
   UnknownSession: { code: -12, meaning: 'session unknown to this server' },

@@ -68,7 +68,7 @@ export function warnIfUsedUp(zk: Client, dir: string, parent: Stat, count: numbe
   const warned = warnedParents.get(zk.closing) ?? new Set();
   if (warned.has(path)) return;
   warnedParents.set(zk.closing, warned.add(path));
-  const remedy = 'to reset them, delete this node while it is empty; the next put creates it again';
+  const remedy = 'to reset them, delete this node while it is empty, never recursively; the next put creates it again';
   warn(
     `${path} still accepts items, but each needs one more request, and workers of 0.3.0 or older take them out of order`,
     new RangeError(`the sequence numbers, which end at ${sequenceMax}, are used up; ${remedy}`),

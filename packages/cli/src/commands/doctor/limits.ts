@@ -18,7 +18,7 @@ function sequenceWarning(node: string, percent: number): Finding[] {
   if (percent < sequenceWarningPercent) return [];
   const text = `the sequence counter of ${node} has used ${percent} % of its range`;
   const advice =
-    'delete and recreate the node while it is unused: the counter stops at 2147483647, and sequential creates then repeat that number or fail';
+    'delete and recreate the node while it is empty and unused: the counter stops at 2147483647, and sequential creates then repeat that number or fail';
   return [{ level: 'warning', text, advice }];
 }
 
