@@ -53,7 +53,7 @@ export class NewestLogWriter {
     return (this.#paths = listedPaths(files, this.#dirs));
   }
 
-  /** Lists the files anew, after a TRUNC, a SNAP or a recovery has changed them. */
+  /** Lists the files again, after a TRUNC, a SNAP or a recovery has changed them. */
   recordAll(): void {
     // A background snapshot may have been renamed without a directory sync yet.
     this.#storage.files.syncDir(this.#dirs.snapDir);

@@ -19,7 +19,7 @@ export class TreeEvidence {
   /** Every ACL in use since this zxid is still in the tree's ACL table, and lets the caller read. */
   readonly #listsKnownAfter: number = Infinity;
 
-  constructor({ engine, restoredAt }: EngineHost, identities: readonly Identity[]) {
+  constructor({ engine, restoredAt }: Pick<EngineHost, 'engine' | 'restoredAt'>, identities: readonly Identity[]) {
     const { state, tree, permissions } = (this.#view = engine.inspect());
     const allows = (acl: readonly Acl[]): boolean => permissions.allows(acl, perms.read, identities);
     this.#isSuper = identities.some(({ scheme }) => scheme === 'super');
