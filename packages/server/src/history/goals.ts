@@ -106,11 +106,12 @@ async function revertedSince(archive: Archive, revisions: readonly Revision[]): 
 async function txnAt(archive: Archive, zxid: number): Promise<{ txn: Txn; previous: number }> {
   await zxidAt(archive, { zxid });
   const base = archive.snapshots.findLast((snapshot) => snapshot.zxid < zxid);
+  const noTxn = new HistoryError('notFound', `${formatZxid(zxid)} is the start of an epoch, not a transaction`);
+  if (zxid === 0) throw noTxn;
   if (base === undefined)
     throw new HistoryError('notFound', `the state before ${formatZxid(zxid)} is before the retained history`);
   const walk = new LogWalk(archive, base.zxid, zxid);
   await walk.run(() => true);
-  if (walk.zxid !== zxid)
-    throw new HistoryError('notFound', `${formatZxid(zxid)} is the start of an epoch, not a transaction`);
+  if (walk.zxid !== zxid) throw noTxn;
   return { txn: walk.decode().txn, previous: walk.previous };
 }
