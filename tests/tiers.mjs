@@ -99,7 +99,7 @@ export const parts = {
   platforms: { tier: 'full', paths: ['tests/platforms/'] },
   bench: { tier: 'full', paths: ['tests/bench/'] },
   faults: { tier: 'ci', paths: ['tests/faults/'] },
-  'faults-memory': { tier: 'full', paths: under('tests/faults', 'full-tree. leak.'), alone: true },
+  memory: { tier: 'full', paths: under('tests/faults', 'full-tree. leak.'), alone: true },
   docs: { tier: 'ci', paths: ['tests/integration/docs/', 'packages/site/'], reads: docs, shared: true },
   'simulation-seeds': { tier: 'ci', paths: ['tests/simulation/campaign/campaign.'] },
   'simulation-starts': {
