@@ -66,7 +66,7 @@ export class Workspace {
 
   #linkBuild(): void {
     const builds = readdirSync(join(this.#dir, 'packages')).map((name) => `packages/${name}/dist`);
-    for (const path of [...builds, 'packages/cli/bin', 'node_modules', 'package.json', 'tools', '.interop'])
+    for (const path of [...builds, 'packages/cli/bin', 'node_modules', 'package.json', 'tools', 'deploy', '.interop'])
       if (existsSync(asset(path))) symlinkSync(asset(path), join(this.#dir, path));
   }
 
