@@ -21,7 +21,7 @@ const trees = [
   // This size has the most padding.
   { kind: 'large values', mebibytes: 2048, nameBytes: 0, dataBytes: 2 ** 15 + 1, peakShare: 0.85 },
   { kind: 'large values', mebibytes: 768, nameBytes: 0, dataBytes: 2 ** 15 + 1, peakShare: 0.85 },
-  // Paths and Stats exist twice in any case.
+  // Paths and Stats exist twice in a SNAP.
   { kind: 'small nodes', mebibytes: 2048, nameBytes: 0, dataBytes: 100, peakShare: 0.95 },
   { kind: 'distinct ACLs', mebibytes: 2048, nameBytes: 0, dataBytes: 0, peakShare: 0.95, hasAcls: true },
   { kind: 'long names', mebibytes: 2048, nameBytes: 1000, dataBytes: 0, peakShare: 0.95 },

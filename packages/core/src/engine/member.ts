@@ -42,7 +42,7 @@ import type { NoVoteReason } from '../zab/vote-right.ts';
 import { incomingSnapshot } from './incoming-snapshot.ts';
 import { warnOfLag } from './lag-warning.ts';
 import { leadingOrdering } from './leading-ordering.ts';
-import { stateBeside } from './second-tree.ts';
+import { stateForReload, stateForSnap } from './second-tree.ts';
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {
@@ -322,7 +322,7 @@ export class Member extends Engine implements Application {
   }
 
   receiveSnapshot(): IncomingSnapshot {
-    const state = stateBeside(this.state, this.options, this.#host);
+    const state = stateForSnap(this.state, this.options, this.#host);
     return incomingSnapshot(this.options, this.state, state, () => {
       this.#adopt(state);
       this.#digests.comparableFrom = Infinity;
@@ -332,7 +332,7 @@ export class Member extends Engine implements Application {
   reload(): { makeTarget(): RecoveryTarget; adopt(): RestoredHistory } {
     let target: RestoredState | undefined;
     return {
-      makeTarget: () => (target = stateBeside(this.state, this.options, this.#host, this.#ensemble.commitLogCount)),
+      makeTarget: () => (target = stateForReload(this.state, this.options, this.#host, this.#ensemble.commitLogCount)),
       adopt: () => {
         if (target === undefined) throw new Error('reloading the snapshot and log returned no data tree');
         this.#adopt(target);

@@ -166,5 +166,6 @@ test('the reload after a TRUNC makes room too', () => {
   cluster.pass(5000);
   expect(leader.zab.role).toMatchObject({ sync: { kind: 'TRUNC' }, isServing: true });
   expect(old.isWhole).toBe(false);
+  expect(() => old.path(old.firstChild(0))).toThrow();
   expect(digests(cluster).size).toBe(1);
 });

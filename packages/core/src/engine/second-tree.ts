@@ -7,22 +7,44 @@ import type { Host } from '../contract/effects.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import type { State } from '../state/state.ts';
+import type { FreeMemory } from '../tree/slab.ts';
 
 const heldBy = ({ tree }: State): number => tree.memory.heldBytes + tree.acls.bytes;
 
-/** An empty state that makes room for itself as it is loaded. */
-export function stateBeside(old: State, options: ReplicaOptions, host: Host, entriesKept = 0): RestoredState {
-  const { twoTrees } = options;
-  const makeRoom = (): void => {
-    if (twoTrees === undefined || !old.tree.isWhole) return;
-    if (heldBy(old) + heldBy(state) <= twoTrees.bytesMax) return;
-    const message =
-      `the old and the new tree need more than ${byteText(twoTrees.bytesMax)}, so the old one drops its values. ` +
-      'If the synchronization fails, it is reloaded from disk';
+/** An empty state for a SNAP, which makes room for itself as it is loaded. */
+export function stateForSnap(old: State, options: ReplicaOptions, host: Host): RestoredState {
+  return stateBeside(old, options, 0, (bytesMax, freeMemory) => {
+    const message = `${tooLarge(bytesMax)}. If the synchronization fails, it is reloaded from disk`;
     host.note({ kind: 'ensemble', level: 'info', message });
-    old.tree.dropValues(twoTrees.freeMemory);
+    old.tree.dropValues(freeMemory);
+  });
+}
+
+/** The same for a reload. That compares nothing, and no input interrupts it, so the old paths can go too. */
+export function stateForReload(old: State, options: ReplicaOptions, host: Host, entriesKept: number): RestoredState {
+  return stateBeside(old, options, entriesKept, (bytesMax, freeMemory) => {
+    host.note({ kind: 'ensemble', level: 'info', message: `${tooLarge(bytesMax)} and paths` });
+    old.tree.dropValuesAndPaths(freeMemory);
+  });
+}
+
+const tooLarge = (bytesMax: number): string =>
+  `the old and the new tree need more than ${byteText(bytesMax)}, so the old one drops its values`;
+
+/** Calls `makeRoom` once, when the two trees no longer fit. */
+function stateBeside(
+  old: State,
+  options: ReplicaOptions,
+  entriesKept: number,
+  makeRoom: (bytesMax: number, freeMemory: FreeMemory) => void,
+): RestoredState {
+  let { twoTrees } = options;
+  const loading = (): void => {
+    if (twoTrees === undefined || heldBy(old) + heldBy(state) <= twoTrees.bytesMax) return;
+    makeRoom(twoTrees.bytesMax, twoTrees.freeMemory);
+    twoTrees = undefined;
   };
-  const state: RestoredState = new RestoredState({ ...options, loading: makeRoom }, entriesKept);
+  const state: RestoredState = new RestoredState({ ...options, loading }, entriesKept);
   state.tree.acls.shareWith(old.tree.acls);
   return state;
 }

@@ -315,6 +315,12 @@ export class DataTree extends ReadView {
     this.nodes.slab.dropValues((node) => this.pathStartsWith(node, systemPrefix), freeMemory);
   }
 
+  /** Makes more room than `dropValues`. Any later use of a path throws. */
+  dropValuesAndPaths(freeMemory: FreeMemory): void {
+    this.isWhole = false;
+    this.nodes.slab.discard(freeMemory);
+  }
+
   /** Frees a tree that nothing will read again. */
   discard(freeMemory: FreeMemory): void {
     this.nodes.slab.discard(freeMemory);

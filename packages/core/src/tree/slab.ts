@@ -256,9 +256,9 @@ export class Slab {
     this.freeMemory?.(chunk.bytes);
   }
 
-  /** Frees all blocks. The slab is unusable afterward. */
+  /** Frees all blocks. Any later access throws, so that a scan cannot take freed memory for content. */
   discard(freeMemory: FreeMemory): void {
-    const arrays = [...this.#chunks.map(({ bytes }) => bytes), ...this.#large];
+    const arrays = [...this.#chunks.splice(0).map(({ bytes }) => bytes), ...this.#large.splice(0)];
     for (const memory of arrays) if (memory.length > 0) freeMemory(memory);
   }
 

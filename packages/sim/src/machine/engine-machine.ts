@@ -39,6 +39,7 @@ export class EngineMachine<E extends Member | Replica> {
   }
   /** A server compacts only above 2 MiB of unused memory, which no run can afford. So this drives the slab itself. */
   compact(): boolean {
+    if (!this.tree.isWhole) return false;
     // oxlint-disable-next-line typescript/dot-notation -- the tree does not expose its slab
     const { slab } = this.engine.inspect().state.tree['nodes'];
     const holes = Array.from({ length: 8 }, () => slab.allocate(holeBytes));
