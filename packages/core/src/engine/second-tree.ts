@@ -16,7 +16,7 @@ export function stateForSnap(old: State, options: ReplicaOptions, host: Host): R
   return stateBeside(old, options, 0, (bytesMax, freeMemory) => {
     const message = `${tooLarge(bytesMax)}. If the synchronization fails, it is reloaded from disk`;
     host.note({ kind: 'ensemble', level: 'info', message });
-    old.tree.dropValues(freeMemory);
+    old.tree.dropValues(freeMemory, 'keepPaths');
   });
 }
 
@@ -24,7 +24,7 @@ export function stateForSnap(old: State, options: ReplicaOptions, host: Host): R
 export function stateForReload(old: State, options: ReplicaOptions, host: Host, entriesKept: number): RestoredState {
   return stateBeside(old, options, entriesKept, (bytesMax, freeMemory) => {
     host.note({ kind: 'ensemble', level: 'info', message: `${tooLarge(bytesMax)} and paths` });
-    old.tree.dropValuesAndPaths(freeMemory);
+    old.tree.dropValues(freeMemory, 'dropPaths');
   });
 }
 

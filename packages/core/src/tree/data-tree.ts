@@ -309,16 +309,11 @@ export class DataTree extends ReadView {
     this.nodes.setData(node, data, 0, data.length);
   }
 
-  /** Makes room for the tree that will replace this one. The configuration, quotas and access rules stay readable. */
-  dropValues(freeMemory: FreeMemory): void {
+  /** Makes room for the tree that will replace this one. With its paths, the data below /zookeeper stays readable. */
+  dropValues(freeMemory: FreeMemory, paths: 'keepPaths' | 'dropPaths'): void {
     this.isWhole = false;
-    this.nodes.slab.dropValues((node) => this.pathStartsWith(node, systemPrefix), freeMemory);
-  }
-
-  /** Makes more room than `dropValues`. Any later use of a path throws. */
-  dropValuesAndPaths(freeMemory: FreeMemory): void {
-    this.isWhole = false;
-    this.nodes.slab.discard(freeMemory);
+    if (paths === 'dropPaths') this.nodes.slab.discard(freeMemory);
+    else this.nodes.slab.dropValues((node) => this.pathStartsWith(node, systemPrefix), freeMemory);
   }
 
   /** Frees a tree that nothing will read again. */
