@@ -143,12 +143,21 @@ export class Kdc {
   }
 }
 
-/** The newest Kerberos helper of a process. `rss` returns its resident bytes, or 0 after its end. */
-export async function helperOf(parent: number): Promise<{ pid: number; rss: () => number }> {
+interface Helper {
+  readonly pid: number;
+  /** Its resident bytes, or 0 after its end. */
+  readonly rss: () => number;
+  /** The bytes that it has allocated. Unlike `rss`, they omit the pages of files, which the kernel evicts and reads again. */
+  readonly allocated: () => number;
+}
+
+/** The newest Kerberos helper of a process. */
+export async function helperOf(parent: number): Promise<Helper> {
   const pid = Number(await run('pgrep', ['--newest', '--parent', String(parent), '--full', 'kerberos.*helper']));
   const file = `/proc/${pid}/status`;
-  return {
-    pid,
-    rss: () => 1024 * Number(/VmRSS:\s+(\d+)/.exec(existsSync(file) ? readFileSync(file, 'utf8') : '')?.[1] ?? 0),
+  const bytesOf = (field: string): number => {
+    const status = existsSync(file) ? readFileSync(file, 'utf8') : '';
+    return 1024 * Number(new RegExp(`${field}:\\s+(\\d+)`).exec(status)?.[1] ?? 0);
   };
+  return { pid, rss: () => bytesOf('VmRSS'), allocated: () => bytesOf('RssAnon') + bytesOf('VmSwap') };
 }

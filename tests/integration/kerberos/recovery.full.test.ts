@@ -56,7 +56,7 @@ test.each(['SIGKILL', 'SIGSTOP'])('a server replaces its helper after %s, and en
   await until(() => rss() === 0);
 });
 
-test('10,000 logins leak no memory', async () => {
+test('40,000 logins leak no memory', async () => {
   const kdc = await startKdc();
   const server = await startServer({ settings: kdc.jaas({ Server: await kdc.add('zookeeper/localhost') }) });
   const sasl = kerberos(await kdc.add('alice'));
@@ -64,14 +64,13 @@ test('10,000 logins leak no memory', async () => {
     const one = async (): Promise<void> => (await connectOnce(`localhost:${server.port}`, sasl)).close();
     for (let done = 0; done < count; done += 20) await Promise.all(Array.from({ length: 20 }, one));
   };
-  await logins(30_000); // the heaps grow until their first full garbage collection
+  await logins(2000); // the helpers start, and compile their code
   const helpers = [await helperOf(server.pid!), await helperOf(process.pid)];
-  const bytesPerLogin: number[] = [];
-  for (let round = 0; round < 5; round++) {
-    const before = helpers.map(({ rss }) => rss());
-    await logins(2000);
-    bytesPerLogin.push(Math.max(...helpers.map(({ rss }, at) => (rss() - before[at]) / 2000)));
+  const before = helpers.map(({ allocated }) => allocated());
+  await logins(40_000);
+  for (const [at, { allocated }] of helpers.entries()) {
+    expect(allocated(), 'the helper still runs').toBeGreaterThan(0);
+    // A leaked context or credential costs kilobytes a login. A heap that grows once by 8 MB costs 200 bytes.
+    expect((allocated() - before[at]) / 40_000, 'bytes per login').toBeLessThan(500);
   }
-  // A leaked context or credential costs kilobytes in every round. The median ignores a heap that is resized once.
-  expect(bytesPerLogin.toSorted((a, b) => a - b)[2], bytesPerLogin.join()).toBeLessThan(500);
 });
