@@ -6,8 +6,9 @@
 // it ends, and the next one starts only after its disk operations have completed. History, epochs, configuration and
 // election outlive the roles; member-parts.ts builds them.
 //
-// When a role ends, the member first cancels its disk callbacks and stops naming its leader to others. It then disconnects
-// the role's peers, stops serving, and sends the open batch to the log.
+// When a role ends, the member first cancels its disk callbacks, so that a late fsync does not continue the role. It stops
+// naming its leader, so that no looking member follows that leader on its word. It then disconnects the role's peers and
+// stops serving. Last, it sends the open batch to the log: the batch is in the history, and the next vote must match the disk.
 //
 // While leaving, a member may wait in two ways. A backoff follows a failure, and is cut short if another voter needs this
 // one. A suspension follows a planned end, and is never cut short; it is endless if the member shuts down.

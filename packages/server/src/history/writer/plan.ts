@@ -4,7 +4,8 @@
 //
 // A node that already matches its target needs no step, so planning again resumes an interrupted write. Such a write may
 // have left a *hold* on a node: a temporary ACL, which records the node's own ACL and what is unfinished. A node is
-// *unfilled* if its hold says that it was created without its data.
+// *unfilled* if its hold says that it was created without its data. A hold can also keep other clients from creating
+// children until the node's counter is right.
 //
 // A parent's *counter* numbers its sequential children. It rises with each create of a child, or by an advance.
 
