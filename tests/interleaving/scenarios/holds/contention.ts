@@ -69,8 +69,8 @@ export class Contention {
     if (method === 'acquire with a limit') run.clock.after(run.pick(1, 5, 20, 50), () => limit.abort(limitReason));
 
     let isWaiting = false;
-    // After a staged loss, the call may still be looking for its node.
-    run.clock.after(joiningMs, () => (isWaiting = isUndisturbed(run) && !actor.had('lost response')));
+    // After a staged loss or expiry, the call may still be looking for its node, or creating it again.
+    run.clock.after(joiningMs, () => (isWaiting = isUndisturbed(run) && !actor.had('lost response', 'expiry')));
     const errors: Errors = {
       ...lineErrors(run),
       Limit: 'always',
