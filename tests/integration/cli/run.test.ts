@@ -1,13 +1,14 @@
 // Output streams and exit codes of command lines, against an in-process server.
 
-import { spawnSync } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { Player } from '@corral/sim';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { contextsFile, home } from '../../../packages/cli/src/connection/contexts.ts';
 import { cliReference } from '../../../packages/cli/src/reference.ts';
 import { corralBesideServer } from './corral.ts';
+import { tempDir } from '../../harness/fixtures.ts';
 import { corral as bin } from '../../harness/places.ts';
 import { freePort } from '../../harness/ports.ts';
 import { until } from '../../harness/wait.ts';
@@ -50,6 +51,24 @@ describe('corral', () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     expect(contextsFile({ env })).toBe(join(home(), '.config', 'corral', 'contexts.json'));
     expect(isAbsolute(home())).toBe(true);
+  });
+
+  it.each([
+    ['XDG_CONFIG_HOME', 'corral'],
+    ['HOME', '.config/corral'],
+  ])('opens the contexts that 0.3.0 saved under an empty %s', (name, directory) => {
+    const cwd = tempDir();
+    const saved = { format: 1, contexts: { earlier: { server: 'localhost:1' } } };
+    mkdirSync(join(cwd, directory), { recursive: true });
+    writeFileSync(join(cwd, directory, 'contexts.json'), JSON.stringify(saved));
+    const listWith = (value: string) =>
+      execFileSync(process.execPath, [bin, 'context', 'ls'], {
+        cwd,
+        env: { HOME: tempDir(), [name]: value },
+        encoding: 'utf8',
+      });
+    expect(listWith('')).toContain('earlier');
+    expect(listWith(tempDir())).not.toContain('earlier');
   });
 
   it.each(['constructor', 'toString', '__proto__'])(

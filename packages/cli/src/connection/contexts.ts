@@ -1,5 +1,6 @@
 // The file of saved connections. It holds references to secrets rather than secrets, but still has mode 0600.
 
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -38,8 +39,17 @@ export function home(): string {
   }
 }
 
-export const contextsFile = ({ env }: Pick<Context, 'env'>): string =>
-  env['CORRAL_CONFIG'] || join(env['XDG_CONFIG_HOME'] || join(home(), '.config'), 'corral', 'contexts.json');
+const fileIn = (configHome: string): string => join(configHome, 'corral', 'contexts.json');
+
+export function contextsFile({ env }: Pick<Context, 'env'>): string {
+  const { CORRAL_CONFIG: named, XDG_CONFIG_HOME: configHome, HOME: userHome } = env;
+  if (named) return named;
+  if (configHome) return fileIn(configHome);
+  // Up to 0.3.0, an empty variable meant the working directory. Contexts that were saved there must still open.
+  if (configHome === '' && existsSync(fileIn('.'))) return fileIn('.');
+  if (configHome === undefined && userHome === '' && existsSync(fileIn('.config'))) return fileIn('.config');
+  return fileIn(join(home(), '.config'));
+}
 
 /** Reads the saved contexts. Each is validated only when used, so a broken one can be removed and blocks no other. */
 export async function readContexts(context: Context): Promise<SavedContexts> {
