@@ -1,16 +1,19 @@
 // The client and every recipe keep their contracts under seeded events, and a seed replays exactly.
 
+import { availableParallelism } from 'node:os';
 import * as recipes from '@corral/recipes';
 import { afterAll, expect, test } from 'vitest';
 import * as aliases from '../../packages/recipes/src/aliases.ts';
 import { isFull, seed as firstSeed, sized } from '../harness/tier.ts';
+import { share } from '../simulation/campaign/pool.ts';
 import { Explorer, replayCommand } from './campaign.ts';
 import { scenarios } from './scenarios/all.ts';
 
 const names = Object.keys(scenarios);
 const seeds = sized('INTERLEAVING_SEEDS', { ci: 1, full: 50 });
-const explorer = new Explorer();
-afterAll(() => explorer[Symbol.asyncDispose]());
+const explorers = Array.from({ length: isFull ? availableParallelism() : 1 }, () => new Explorer());
+const [explorer] = explorers;
+afterAll(() => Promise.all(explorers.map((each) => each[Symbol.asyncDispose]())));
 
 test('every recipe has a scenario', () => {
   const others = ['setAsyncStorage', 'step', ...Object.keys(aliases)];
@@ -19,10 +22,12 @@ test('every recipe has a scenario', () => {
 });
 
 test.each(names)('%s keeps its contract', async (scenario) => {
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const { broken } = await explorer.explore({ scenario, seed });
-    expect(broken, replayCommand({ scenario, seed })).toBeUndefined();
-  }
+  const tasks = Array.from({ length: seeds }, (_, offset) => ({ scenario, seed: firstSeed + offset }));
+  await share(tasks, explorers.length, async (task, at) => {
+    const { broken } = await explorers[at].explore(task);
+    // Soft, so that no explorer is still busy when the next test starts.
+    expect.soft(broken, replayCommand(task)).toBeUndefined();
+  });
 });
 
 test.each(['client.update', 'lease.contended', 'queue.order', 'lock.acquire'])(
