@@ -45,12 +45,23 @@ describe('corral', () => {
     expect((await corral(['--help'])).out).toMatch(/corral --version[^]*Examples:/);
   });
 
-  it.each(['CORRAL_CONFIG', 'XDG_CONFIG_HOME', 'HOME'])('takes an empty %s as unset', (name) => {
+  it.each(['XDG_CONFIG_HOME', 'HOME'])('takes an empty %s as unset', (name) => {
     const env = { [name]: '' };
     if (name === 'HOME') vi.stubEnv(name, '');
     onTestFinished(() => void vi.unstubAllEnvs());
     expect(contextsFile({ env })).toBe(join(home(), '.config', 'corral', 'contexts.json'));
     expect(isAbsolute(home())).toBe(true);
+  });
+
+  it('neither opens nor saves a context under an empty CORRAL_CONFIG', () => {
+    const HOME = tempDir();
+    const context = (args: string[], env = {}) =>
+      spawnSync(process.execPath, [bin, 'context', ...args], { cwd: HOME, env: { HOME, ...env }, encoding: 'utf8' });
+    context(['add', 'production', 'localhost:1']);
+    expect(context(['ls']).stdout).toContain('production');
+    expect(context(['ls'], { CORRAL_CONFIG: '' })).toMatchObject({ status: 0, stdout: '' });
+    const refusal = { status: 2, stderr: expect.stringContaining('CORRAL_CONFIG is empty') };
+    expect(context(['add', 'other', 'localhost:2'], { CORRAL_CONFIG: '' })).toMatchObject(refusal);
   });
 
   it.each([

@@ -43,7 +43,8 @@ const fileIn = (configHome: string): string => join(configHome, 'corral', 'conte
 
 export function contextsFile({ env }: Pick<Context, 'env'>): string {
   const { CORRAL_CONFIG: named, XDG_CONFIG_HOME: configHome, HOME: userHome } = env;
-  if (named) return named;
+  // An empty name opens no file, so a script can keep the default context away with it.
+  if (named !== undefined) return named;
   if (configHome) return fileIn(configHome);
   // Up to 0.3.0, an empty variable meant the working directory. Contexts that were saved there must still open.
   if (configHome === '' && existsSync(fileIn('.'))) return fileIn('.');
@@ -147,6 +148,7 @@ const ownerOnly = 0o600;
 
 export async function writeContexts(context: Context, saved: SavedContexts): Promise<void> {
   const file = contextsFile(context);
+  if (file === '') throw new UsageError('CORRAL_CONFIG is empty, so no context can be saved; unset it, or name a file');
   await mkdir(dirname(file), { recursive: true });
   await writeAtomically(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
   // Restrict an existing file too: the `mode` of the write applies only to a new one.
