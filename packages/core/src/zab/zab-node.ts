@@ -6,10 +6,6 @@
 // it ends, and the next one starts only after its disk operations have completed. History, epochs, configuration and
 // election outlive the roles; member-parts.ts builds them.
 //
-// When a role ends, the member first cancels its disk callbacks, so that a late fsync does not continue the role. It stops
-// naming its leader, so that no looking member follows that leader on its word. It then disconnects the role's peers and
-// stops serving. Last, it sends the open batch to the log: the batch is in the history, and the next vote must match the disk.
-//
 // While leaving, a member may wait in two ways. A backoff follows a failure, and is cut short if another voter needs this
 // one. A suspension follows a planned end, and is never cut short; it is endless if the member shuts down.
 
@@ -221,10 +217,13 @@ export class ZabNode implements RoleOwner {
     // Skip the election for a designated successor only once in a row: one that never leads would trap this server.
     const designatedFailed = !role.isServing && this.#designated !== undefined;
     this.#designated = designatedFailed ? undefined : designated;
+    // Cancel the role's disk callbacks, or a late fsync would continue it.
     this.disk.roleChanged();
+    // Stop naming this role's leader to looking members, which would follow it.
     this.election.left();
     role.end();
     this.#app.stop();
+    // Write the transactions that still wait for the log. They are in the history, and the next vote must match the disk.
     this.disk.batches.turn();
     this.#continueWhenIdle();
   }

@@ -2,10 +2,10 @@
 //
 // A goal has a *target* for each of its paths: the wanted node, or none if the node is to be deleted.
 //
-// A node that already matches its target needs no step, so planning again resumes an interrupted write. Such a write may
-// have left a *hold* on a node: a temporary ACL, which records the node's own ACL and what is unfinished. A node is
-// *unfilled* if its hold says that it was created without its data. A hold can also keep other clients from creating
-// children until the node's counter is right.
+// A node that already matches its target needs no step, so planning again resumes an interrupted write. The writer marks
+// what it has not finished with a *hold*: a temporary ACL, which also records the node's own. A node is *unfilled* if its
+// hold says that its data did not fit into the create. A hold can also keep other clients from creating children until
+// the node's counter is right, because they could take the name of a node that is still to come.
 //
 // A parent's *counter* numbers its sequential children. It rises with each create of a child, or by an advance.
 
