@@ -11,7 +11,7 @@ import { scenarios } from './scenarios/all.ts';
 
 const names = Object.keys(scenarios);
 const seeds = sized('INTERLEAVING_SEEDS', { ci: 1, full: 50 });
-const explorers = Array.from({ length: isFull ? availableParallelism() : 1 }, () => new Explorer());
+const explorers = Array.from({ length: isFull ? Math.min(8, availableParallelism()) : 1 }, () => new Explorer());
 const [explorer] = explorers;
 afterAll(() => Promise.all(explorers.map((each) => each[Symbol.asyncDispose]())));
 

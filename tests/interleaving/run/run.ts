@@ -224,8 +224,8 @@ export class Run {
     this.hasHadAftermath = true;
     await this.calm();
     await this.eventually(() => this.#hasOnlyLiveSessions(), 'every client has one writable session again');
-    // A cleanup that was throttled or denied is still in its backoff, and the operator may still have a session that is gone.
-    if (this.had('throttling', 'changed ACL')) await this.clock.sleep(1100);
+    // A cleanup that was throttled is still in its backoff, and the operator may still have a session that is gone.
+    if (this.had('throttling')) await this.clock.sleep(1100);
     if (this.had('restored backup')) await this.operate((zk) => zk.sync('/'));
     this.record.log('AFTERMATH');
     for (const former of [...this.actors.filter(({ zk }) => zk.state !== 'closed'), undefined]) {

@@ -41,6 +41,11 @@ const alwaysFree =
       await holding(run, actor, acquire, () => run.clock.sleep(30));
     }
     await run.together(2, attempt);
+    if (run.had('changed ACL')) {
+      // No watch reports the repaired ACL, so a cleanup that was denied waits out its backoff.
+      await run.calm();
+      await run.clock.sleep(1100);
+    }
     await run.aftermath(attempt);
   };
 

@@ -69,7 +69,7 @@ export class Contention {
     if (method === 'acquire with a limit') run.clock.after(run.pick(1, 5, 20, 50), () => limit.abort(limitReason));
 
     let isWaiting = false;
-    // After a staged loss or expiry, the call may still be looking for its node, or creating it again.
+    // After a staged loss or expiry, the first create may still be unanswered.
     run.clock.after(joiningMs, () => (isWaiting = isUndisturbed(run) && !actor.had('lost response', 'expiry')));
     const errors: Errors = {
       ...lineErrors(run),
