@@ -56,3 +56,20 @@ test.each([1, 2 ** 31 - 1, -5, -1])('a setACL after ACL version %i is noticed', 
   later.lastZxid = 2 ** 32 + 1;
   expect(supersedes(later, earlier)).toBe(false);
 });
+
+test.each(['/', '/n'])('two leaders have given %s the same ACL version', (path) => {
+  const afterSetAcl = (zxid, perms) => {
+    const { tree } = RestoredState.fresh(plainOptions);
+    const node = { path: '/n', data: null, acl: openAcl, ephemeral: false, parentCversion: -1, ttlMs: 0 };
+    const acl = [{ ...openAcl[0], perms }];
+    tree.apply({ clientId: 1n, cxid: 0, zxid: 1, time: 1 }, { kind: 'create', code: 1, ...node });
+    tree.apply({ clientId: 1n, cxid: 0, zxid, time: 2 }, { kind: 'setAcl', path, acl, version: 1 });
+    tree.lastZxid = zxid;
+    return tree;
+  };
+  const ours = afterSetAcl(2, 1);
+  expect(supersedes(afterSetAcl(2 ** 32 + 1, 1), ours)).toBe(true);
+  expect(supersedes(afterSetAcl(2 ** 32 + 1, 3), ours)).toBe(false);
+  ours.dropValues(() => undefined, 'keepPaths');
+  expect(supersedes(afterSetAcl(2 ** 32 + 1, 3), ours)).toBe(false);
+});

@@ -22,9 +22,11 @@ export function supersedes(later: ReadView, tree: ReadView, shared = 0): boolean
   };
   const root = match(0);
   if (root < 0 || !isLater(theirs, ours)) return false;
-  const hasOtherAcl = (): boolean => ours.aversion !== 0 && theirs.aversion !== ours.aversion;
+  // Two leaders can give a node the same ACL version, so compare the ACLs too.
+  const hasOtherAcl = (node: number, other: number): boolean =>
+    ours.aversion !== 0 && (theirs.aversion !== ours.aversion || aclKeyOf(later, other) !== aclKeyOf(tree, node));
   // A setACL leaves no zxid in its node, so it may be the last transaction.
-  let newest: number = hasOtherAcl() ? tree.lastZxid : 0;
+  let newest: number = hasOtherAcl(0, root) ? tree.lastZxid : 0;
   const parents: [node: number, other: number][] = [[0, root]];
   for (const [parent, laterParent] of parents) {
     let deletes = deletesOf(later, laterParent) - deletesOf(tree, parent);
@@ -36,7 +38,7 @@ export function supersedes(later: ReadView, tree: ReadView, shared = 0): boolean
         continue;
       }
       if (!isLater(theirs, ours)) return false;
-      if (hasOtherAcl()) newest = tree.lastZxid;
+      if (hasOtherAcl(child, other)) newest = tree.lastZxid;
       if (tree.cversion(child) !== 0 || tree.childCount(child) > 0) parents.push([child, other]);
     }
     if (deletes < 0) return false;
@@ -90,6 +92,8 @@ const isLater = (theirs: SnapshotNode, ours: SnapshotNode): boolean =>
     : ((theirs.version - ours.version) | 0) > 0) &&
   ((theirs.aversion - ours.aversion) | 0) >= 0 &&
   theirs.cversion >= ours.cversion;
+
+const aclKeyOf = (tree: ReadView, node: number): string => tree.acls.keyOf(tree.acl(node));
 
 const deletesOf = (tree: ReadView, node: number): number => tree.cversion(node) - tree.childCount(node);
 
