@@ -36,3 +36,10 @@ it.each([
 ])('no rule breaks when %s', (_, seed) => {
   expect(runSeed(seed, { knobs }).verdict, reproduction(seed, { knobs })).toBe('pass');
 });
+
+it.each([
+  ['the next leader repeats an uncommitted setACL', 141113203, undefined],
+  ['a new ensemble serves without the aged data', 141108409, 'threads=2,visitors=3'],
+])('no rule breaks when %s', (_, seed, knobs) => {
+  expect(runSeed(seed, { knobs }).verdict, reproduction(seed, { knobs })).toBe('pass');
+});

@@ -2,6 +2,7 @@
 // TRUNC cuts is durably set aside first, unless the server's present leader has proposed it. Invariant 78: a server
 // cannot know who else has an uncommitted transaction, so whatever removes a log or a snapshot leaves a copy of it.
 // That leader's proposals are exempt again, and so is a transaction that changes no node, because a SNAP compares trees.
+// A setACL leaves no zxid in its node, so an equal one that was committed counts as its copy.
 
 import { readTxnPayload } from '@corral/core';
 import type { Txn } from '@corral/core';
@@ -17,6 +18,7 @@ import { rules } from '../ghost/rules.ts';
 
 const asideFile = /\/(?:discarded|damaged|differing)-[^/]*\/(log|snapshot)\.(\w+)$/;
 const hashOf = ({ cached, size }: SimFile): number => hashBytes(cached, 0, size);
+const txnOf = ({ payload }: Proposal): Txn => readTxnPayload(payload, 0, payload.length).txn;
 
 export class SetAside {
   readonly #ghost: Ghost;
@@ -65,10 +67,10 @@ export class SetAside {
     const { sid, history, isDamaged, hasLostData, cutBy } = this.#view;
     if (isDamaged || hasLostData) return;
     for (const txn of removed) {
-      const { zxid, payload } = txn;
+      const { zxid } = txn;
       if (this.#ghost.committedHash.has(zxid) || epochOfZxid(zxid) === history.acceptedEpoch) continue;
       if (history.find(zxid) !== undefined || history.snapshots.some((at) => this.#includes(at, txn))) continue;
-      if (!changesNode(readTxnPayload(payload, 0, payload.length).txn)) continue;
+      if (!changesNode(txnOf(txn)) || this.#isRepeatedSetAcl(txnOf(txn))) continue;
       const copy = this.#copyOf(txn);
       if (copy === undefined)
         return this.#ghost.fail(rules.noOnlyCopyIsDropped, `server ${sid} has dropped its copy of ${hex(zxid)}`);
@@ -76,6 +78,15 @@ export class SetAside {
       const isTail = !this.#files.some(([path]) => path.startsWith(snapshots));
       this.#ghost.mark('a SNAP sets only a tail aside', cutBy === 'snap' && isTail);
     }
+  }
+
+  #isRepeatedSetAcl(txn: Txn): boolean {
+    if (txn.kind !== 'setAcl') return false;
+    const { committed, proposals } = this.#ghost;
+    return committed.some(({ zxid }) => {
+      const other = txnOf(proposals.get(zxid)!);
+      return other.kind === 'setAcl' && JSON.stringify(other) === JSON.stringify(txn);
+    });
   }
 
   #checkCut(txns: readonly LoggedTxn[]): void {

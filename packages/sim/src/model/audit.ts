@@ -67,7 +67,8 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], knobs: Knobs): T
   for (const client of visitors)
     for (const asked of client.asked)
       if (isWrite(asked.question)) requests.set(`${asked.session}:${asked.xid}`, { client, asked });
-  const model = new TreeModel(knobs);
+  // An ensemble that began without the aged snapshot lacks its nodes.
+  const model = new TreeModel(ghost.rolledBack.has(knobs.agedZxid) ? { ...knobs, agedZxid: 0 } : knobs);
   const lastXid = new Map<bigint, number>();
   for (const { zxid } of ghost.committed) {
     const { payload, leader } = ghost.proposals.get(zxid)!;
