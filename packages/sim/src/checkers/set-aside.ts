@@ -2,7 +2,7 @@
 // TRUNC cuts is durably set aside first, unless the server's present leader has proposed it. Invariant 78: a server
 // cannot know who else has an uncommitted transaction, so whatever removes a log or a snapshot leaves a copy of it.
 // That leader's proposals are exempt again, and so is a transaction that changes no node, because a SNAP compares trees.
-// A setACL leaves no zxid in its node, so an equal one that was committed counts as its copy.
+// A setACL leaves no zxid in its node, so an equal one that was committed later counts as its copy.
 
 import { readTxnPayload } from '@corral/core';
 import type { Txn } from '@corral/core';
@@ -70,7 +70,7 @@ export class SetAside {
       const { zxid } = txn;
       if (this.#ghost.committedHash.has(zxid) || epochOfZxid(zxid) === history.acceptedEpoch) continue;
       if (history.find(zxid) !== undefined || history.snapshots.some((at) => this.#includes(at, txn))) continue;
-      if (!changesNode(txnOf(txn)) || this.#isRepeatedSetAcl(txnOf(txn))) continue;
+      if (!changesNode(txnOf(txn)) || this.#isRepeatedSetAcl(txn)) continue;
       const copy = this.#copyOf(txn);
       if (copy === undefined)
         return this.#ghost.fail(rules.noOnlyCopyIsDropped, `server ${sid} has dropped its copy of ${hex(zxid)}`);
@@ -80,12 +80,13 @@ export class SetAside {
     }
   }
 
-  #isRepeatedSetAcl(txn: Txn): boolean {
+  #isRepeatedSetAcl(dropped: Proposal): boolean {
+    const txn = txnOf(dropped);
     if (txn.kind !== 'setAcl') return false;
     const { committed, proposals } = this.#ghost;
     return committed.some(({ zxid }) => {
       const other = txnOf(proposals.get(zxid)!);
-      return other.kind === 'setAcl' && JSON.stringify(other) === JSON.stringify(txn);
+      return zxid > dropped.zxid && other.kind === 'setAcl' && JSON.stringify(other) === JSON.stringify(txn);
     });
   }
 
