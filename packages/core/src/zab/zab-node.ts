@@ -217,14 +217,11 @@ export class ZabNode implements RoleOwner {
     // Skip the election for a designated successor only once in a row: one that never leads would trap this server.
     const designatedFailed = !role.isServing && this.#designated !== undefined;
     this.#designated = designatedFailed ? undefined : designated;
-    // Cancel the role's disk callbacks, or a late fsync would continue it.
-    this.disk.roleChanged();
-    // Stop naming this role's leader to looking members, which would follow it.
-    this.election.left();
+    this.disk.roleChanged(); // cancels the role's disk callbacks, or a late fsync would continue it
+    this.election.left(); // stops naming the role's leader to looking members, which would follow it
     role.end();
     this.#app.stop();
-    // Write the transactions that still wait for the log. They are in the history, and the next vote must match the disk.
-    this.disk.batches.turn();
+    this.disk.batches.turn(); // logs what is only in the history so far, because the next vote must match the disk
     this.#continueWhenIdle();
   }
 
