@@ -177,6 +177,19 @@ test('the reload after a TRUNC makes room too', () => {
   expect(digests(cluster).size).toBe(1);
 });
 
+test('a reload shares the ACLs that it replays from the log', () => {
+  const { leader, member } = filled(3 * treeBytes);
+  leader.connect().create('/private', { acl: [{ perms: 31, id: { scheme: 'ip', id: '10.0.0.1' } }] });
+  const old = treeOf(member);
+  const acl = old.acl(old.find('/private'));
+  const target = member.member.reload().makeTarget();
+  target.snapshotDone({ zxid: 0 });
+  const node = { path: '/private', data: null, ephemeral: false, parentCversion: -1, ttlMs: 0 };
+  const header = { clientId: 1n, cxid: 0, zxid: 1, time: 1 };
+  target.txn(header, { kind: 'create', code: 1, ...node, acl: structuredClone(acl) });
+  expect(target.tree.acl(target.tree.find('/private'))).toBe(acl);
+});
+
 test.each([
   ['a SNAP', behind, 3],
   ['a SNAP that made room', behind, 1.5],
@@ -184,10 +197,10 @@ test.each([
   ['a TRUNC that made room', aheadOfTheQuorum, 1.5],
 ])('nothing keeps the old tree after %s', async (_, prepare, trees) => {
   const { cluster, member } = prepare(trees * treeBytes);
-  const old = new WeakRef(treeOf(member));
+  const old = [new WeakRef(treeOf(member)), new WeakRef(treeOf(member).acls)];
   cluster.cuts.clear();
   cluster.pass(5000);
-  expect([member.zab.isServing, await areAlive([old])]).toEqual([true, [false]]);
+  expect([member.zab.isServing, await areAlive(old)]).toEqual([true, [false, false]]);
 });
 
 test('nothing keeps the trees of interrupted SNAPs', async () => {

@@ -136,6 +136,7 @@ export class RestoredState extends State implements RecoveryTarget {
    */
   finish(): void {
     this.#loading = undefined;
+    this.tree.acls.shareWith(undefined);
     if (this.tree.count === 0) this.tree.addSystemNodes();
     const orphaned = [...this.tree.ephemeralOwners()].map(([id]) => id as SessionId);
     for (const clientId of orphaned) {

@@ -30,7 +30,7 @@ export class AclTable {
   /** The id for each id of the snapshot, while that is loaded. */
   readonly #loaded = new Map<number, number>();
   #hasKeptAll = true;
-  /** The table of the tree that this one will replace, while a snapshot is loaded. */
+  /** The table of the tree that this one will replace, while a snapshot is loaded and the log replayed. */
   #previous: AclTable | undefined;
   readonly #expected = new Set<number>();
   /** Most writes in a row have the same ACL, and comparing it is much cheaper than building its key. */
@@ -78,8 +78,11 @@ export class AclTable {
     if (this.#byKey.get(entry.key) === id) this.#byKey.delete(entry.key);
   }
 
-  /** Makes `load` reuse the objects of equal ACLs. Two copies of a large table might not fit the JavaScript heap. */
-  shareWith(previous: AclTable): void {
+  /**
+   * Makes new entries reuse the objects of equal ACLs, until it is called with undefined. Two copies of a large table
+   * might not fit the JavaScript heap.
+   */
+  shareWith(previous: AclTable | undefined): void {
     this.#previous = previous;
   }
 
@@ -90,9 +93,7 @@ export class AclTable {
 
   /** Adds an ACL from a snapshot, without references yet. Returns its id in this table. */
   load(storedId: number, acl: readonly Acl[]): number {
-    const key = this.keyOf(acl);
-    const shared = this.#previous && this.#previous.#entryOf(key);
-    const id = this.#add(shared?.acl ?? acl, shared?.key ?? key);
+    const id = this.#add(acl, this.keyOf(acl));
     this.#loaded.set(storedId, id);
     return id;
   }
@@ -130,7 +131,6 @@ export class AclTable {
       if (this.#byId[id]!.references === 0) this.release(id);
     }
     this.#loaded.clear();
-    this.#previous = undefined;
   }
 
   /** Number of ACLs in the table. */
@@ -149,7 +149,9 @@ export class AclTable {
     return entries;
   }
 
-  #add(acl: readonly Acl[], key: string): number {
+  #add(newAcl: readonly Acl[], newKey: string): number {
+    const shared = this.#previous && this.#previous.#entryOf(newKey);
+    const { acl, key } = shared ?? { acl: newAcl, key: newKey };
     const id = this.#free.pop() ?? this.#byId.length;
     this.#byId[id] = { acl, key, references: 0 };
     this.#byKey.set(key, id);
