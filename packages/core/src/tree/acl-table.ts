@@ -16,6 +16,9 @@ interface Entry {
   references: number;
 }
 
+/** Denies all access. An empty list would allow it. */
+const closedAcl: readonly Acl[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
+
 const isSame = (a: readonly Acl[], b: readonly Acl[]): boolean =>
   a.length === b.length &&
   a.every(({ perms, id }, at) => perms === b[at].perms && id.id === b[at].id.id && id.scheme === b[at].id.scheme);
@@ -112,7 +115,9 @@ export class AclTable {
    */
   #expect(storedId: number): number {
     if (storedId <= 0) throw new ProtocolError(`invalid ACL id ${storedId} in the snapshot: its ACL table lacks it`);
-    const id = this.load(storedId, []);
+    const id = this.load(storedId, closedAcl);
+    // A node that is given an equal ACL must not count as missing.
+    this.#byKey.delete(this.keyOf(closedAcl));
     this.#expected.add(id);
     return id;
   }

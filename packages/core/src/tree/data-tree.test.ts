@@ -1,6 +1,7 @@
 import { JuteWriter, crc32, decodeText, encodeText } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
+import { Permissions } from '../acl/permissions.ts';
 import { SnapshotNode } from '../log/snapshot-node.ts';
 import { ReferenceTree } from '../log/testing/reference-tree.ts';
 import { nodeAt } from '../log/testing/sample.ts';
@@ -240,7 +241,9 @@ test('a node whose ACL is missing from the snapshot denies access until the log 
     state.node(node);
   }
   state.snapshotDone({ zxid: 4 as Zxid });
-  expect(state.tree.acl(state.tree.find('/late'))).toEqual([]);
+  const permissions = new Permissions(new Map(), false);
+  const allows = (identities) => permissions.allows(state.tree.acl(state.tree.find('/late')), 31, identities);
+  expect([allows([]), allows([{ scheme: 'super', id: '' }])]).toEqual([false, true]);
   expect(state.tree.acls.missing).toBe(2);
   const create = { kind: 'create', code: 1, path: '/late', data: null, acl: open, ephemeral: false } as const;
   const header = { clientId: 0n as SessionId, cxid: 0, zxid: 5 as Zxid, time: 0 };
