@@ -72,17 +72,17 @@ test.each([
   expect(meterBytes - meter.sizeBytes).toBe(treeBytes - built.tree.sizeBytes);
 });
 
-const nobody = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
+const closedAcl = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
 
 test('a truncated id is not guessed if it has a meaning of its own, or fits two ACLs', () => {
   const state = stateOf(stored([3, 2 ** 32 + 3, 2 ** 32 - 1, 2 ** 32 + 7, 2 ** 33 + 7], [3, -1, 7]));
-  expect(['/n0', '/n1', '/n2'].map((path) => aclAt(state, path))).toEqual([aclOf(3), anyone, nobody]);
+  expect(['/n0', '/n1', '/n2'].map((path) => aclAt(state, path))).toEqual([aclOf(3), anyone, closedAcl]);
   expect(() => stateOf(stored([2 ** 31, 2 ** 32 + 2 ** 31], [-(2 ** 31)]))).toThrow('invalid ACL id -2147483648');
 });
 
 test('a node of a fuzzy snapshot waits for the log, however high its id', () => {
   const state = stateOf(stored([2 ** 32], [2 ** 32, 2 ** 32 + 1]));
-  expect([aclAt(state, '/n1'), state.tree.acls.missing]).toEqual([nobody, 1]);
+  expect([aclAt(state, '/n1'), state.tree.acls.missing]).toEqual([closedAcl, 1]);
   create(state, '/n1', aclOf('late'));
   create(state, '/other', aclOf('other'));
   expect([aclAt(state, '/n1'), state.tree.acls.missing]).toEqual([aclOf('late'), 0]);
@@ -90,7 +90,7 @@ test('a node of a fuzzy snapshot waits for the log, however high its id', () => 
 
 test('a node that was given an ACL without permissions does not count as missing', () => {
   const state = stateOf(stored([1], [1, 2]));
-  create(state, '/other', nobody);
+  create(state, '/other', closedAcl);
   expect(state.tree.acls.missing).toBe(1);
 });
 
