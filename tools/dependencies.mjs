@@ -4,29 +4,17 @@
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { packages, runtimePlaces } from './dependencies/shipped.mjs';
 import { npmCommand } from './npm.mjs';
 
-/** @param {string} name */
-const read = (name) => readFileSync(new URL(name, import.meta.url), 'utf8');
-const { packages } = JSON.parse(read('../package-lock.json'));
-
-/** Resolves a package to its lock file key, as Node would. @param {string} from @param {string} name @returns {string} */
-function placeOf(from, name) {
-  const place = `${from}/node_modules/${name}`.replace(/^\//, '');
-  return place in packages || from === '' ? place : placeOf(from.replace(/\/?[^/]*$/, ''), name);
-}
-
-// npm's own --omit=dev would leave out a package that the development tools use as well.
-const places = new Set(Object.keys(packages).filter((place) => /^packages\/[^/]+$/.test(place)));
-for (const place of places) {
-  const { dependencies, optionalDependencies, peerDependencies = {}, peerDependenciesMeta = {} } = packages[place];
-  const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional);
-  for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers])
-    places.add(placeOf(place, name));
-}
-const shipped = [...places].map((place) => ({ name: place.replace(/.*node_modules\//, ''), ...packages[place] }));
+const shipped = [...runtimePlaces].map((place) => ({
+  name: place.replace(/.*node_modules\//, ''),
+  ...packages[place],
+}));
 const foreign = shipped.filter(({ name }) => !name.startsWith('@corral/'));
-const allowed = read('allowed-dependencies.txt').trim().split('\n');
+const allowed = readFileSync(new URL('allowed-dependencies.txt', import.meta.url), 'utf8')
+  .trim()
+  .split('\n');
 
 /** koffi's script only compiles the addon where no prebuilt one loads. It works with --ignore-scripts too. */
 const reviewedScripts = ['koffi'];

@@ -19,5 +19,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
-      # With development dependencies, because the console bundles some of them.
-      - run: npm audit --package-lock-only --audit-level=moderate
+      - uses: actions/setup-node@v5
+        with: { node-version-file: .nvmrc }
+      - run: node tools/audit.mjs
