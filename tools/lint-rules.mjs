@@ -24,10 +24,46 @@ const classSize = {
   }),
 };
 
+/** What later versions added to global objects and to Node's modules. */
+const newerMembers = {
+  Array: 'fromAsync',
+  Error: 'isError',
+  JSON: 'rawJSON|isRawJSON',
+  Map: 'groupBy',
+  Math: 'f16round|sumPrecise',
+  Object: 'groupBy',
+  Promise: 'withResolvers|try',
+  RegExp: 'escape',
+  Uint8Array: 'fromBase64|fromHex',
+  process: 'execve|finalization|threadCpuUsage',
+  fs: 'glob|globSync|mkdtempDisposable|mkdtempDisposableSync',
+  module: 'enableCompileCache|findPackageJSON|registerHooks|stripTypeScriptTypes',
+  tls: 'getCACertificates|setDefaultCACertificates',
+  util: 'diff|getCallSites',
+  zlib: 'zstd.+|createZstd.+',
+};
+const newerGlobals = 'Iterator|Temporal|(Async)?DisposableStack|SuppressedError|Float16Array|URLPattern|WebSocket';
+const newerMethods = 'union|intersection|(symmetricD|d)ifference|is(Sub|Super)setOf|isDisjointFrom|getOrInsert.*';
+const iteratorHelpers = 'map|filter|take|drop|flatMap|reduce|toArray|forEach|some|every|find';
+const afterNode20 = [
+  ...Object.entries(newerMembers).flatMap(([owner, names]) => [
+    `MemberExpression[object.name='${owner}'][property.name=/^(${names})$/]`,
+    `ImportDeclaration[source.value=/^node:${owner}/] > ImportSpecifier[imported.name=/^(${names})$/]`,
+  ]),
+  "ImportDeclaration[source.value='node:sqlite']",
+  "MemberExpression[object.type='MetaProperty'][property.name='main']",
+  `NewExpression[callee.name=/^(${newerGlobals})$/]`,
+  `MemberExpression[object.name=/^(${newerGlobals})$/]`,
+  `CallExpression > MemberExpression.callee[object.name!='z'] > Identifier.property[name=/^(${newerMethods})$/]`,
+  `MemberExpression[property.name=/^(${iteratorHelpers})$/][object.callee.property.name=/^(keys|values|entries|matchAll)$/]` +
+    "[object.callee.object.name!='Object']",
+];
+
 export default {
   meta: { name: 'corral' },
   rules: {
     'class-size': classSize,
+    'node-20': forbid(afterNode20.join(', '), 'Node 20.19 lacks this API'),
     synchronous: forbid(
       ":function[async=true], AwaitExpression, Identifier[name='Promise']",
       'the core is synchronous: return an effect for asynchronous work',

@@ -20,6 +20,10 @@ const offences = [
   ['packages/server/src', `export function f() {${'\n'.repeat(60)}}`, 'max-lines-per-function'],
   ['tests', 'f();\n'.repeat(401), 'max-lines'],
   ['tests', 'Promise.resolve();', 'no-floating-promises'],
+  ['tests', 'await Array.fromAsync([]);', 'node-20'],
+  ['tests', 'new Set().union(new Set());', 'node-20'],
+  ['tests', 'new Map().keys().map(String);', 'node-20'],
+  ['tests', "import { globSync } from 'node:fs';", 'node-20'],
 ];
 
 // Windows restricts symbolic links.
