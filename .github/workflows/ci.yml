@@ -1,12 +1,13 @@
-# The parts of tests/tiers.mjs, one job each: `.ci/run` for every change, and `.ci/run full` every night.
+# May this change land?
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  # Node and the runners change without a commit here.
   schedule:
-    - cron: '17 2 * * *'
+    - cron: '17 1 * * *'
   workflow_dispatch:
 
 permissions:
@@ -16,56 +17,22 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
-env:
-  FULL: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || '' }}
-
 jobs:
-  plan:
-    runs-on: ubuntu-latest
-    outputs:
-      parts: ${{ steps.list.outputs.parts }}
-    steps:
-      - uses: actions/checkout@v5
-      - id: list
-        run: echo "parts=$(.ci/run ${{ env.FULL }} --list)" >> "$GITHUB_OUTPUT"
+  checks:
+    uses: ./.github/workflows/checks.yml
+    with: { run: .ci/run, node: 24 }
 
-  part:
-    name: ${{ matrix.part }}, Node ${{ matrix.node }}
-    needs: plan
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
+  other-nodes:
+    name: Node ${{ matrix.node }}
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.plan.outputs.parts) }}
-        node: [24]
-        include:
-          - { part: main tests, node: 26 }
-          - { part: main tests, node: 22 }
-          - { part: main tests, node: 20 }
-    # Root, because the tests install packages and create network namespaces.
-    container:
-      image: node:${{ matrix.node }}-bookworm
-      options: --privileged --init
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # tests/faults/queue builds the workers of earlier releases
-      - run: git config --global --add safe.directory '*'
-      - run: apt-get update && apt-get install -y default-jdk-headless maven python3-venv iproute2
-      - uses: actions/setup-go@v6
-        with: { go-version: '1.26', cache: false }
-      - uses: mamba-org/setup-micromamba@v3
-      - run: .ci/run ${{ env.FULL }} --exact ${{ matrix.part }}
-        if: matrix.node == 24
+        include: [{ node: 26 }, { node: 22 }, { node: 20 }]
+    uses: ./.github/workflows/checks.yml
+    with:
       # `.ci/run` would switch to the Node that the executable ships.
-      - run: npm test -- packages/ tests/smoke/ tests/integration/
-        if: matrix.node != 24
-      - uses: actions/upload-artifact@v7
-        if: matrix.part == 'coverage'
-        with:
-          name: coverage
-          path: coverage
+      run: npm test -- packages/ tests/smoke/ tests/integration/
+      node: ${{ matrix.node }}
 
   development:
     name: ${{ matrix.os }}

@@ -1,5 +1,5 @@
 # Publishes a tag under the names in release.json; CONTRIBUTING.md lists the secrets. After a failure, rerun the failed jobs.
-# A manual run is a rehearsal: it audits and builds, needs no tag, and publishes nothing.
+# A manual run is a rehearsal: it runs the gate, audits and builds, needs no tag, and publishes nothing.
 name: Release
 
 on:
@@ -11,6 +11,10 @@ permissions:
   contents: read
 
 jobs:
+  gate:
+    uses: ./.github/workflows/checks.yml
+    with: { run: .ci/run release, minutes: 240 }
+
   audit:
     uses: ./.github/workflows/audit.yml
 
@@ -28,43 +32,71 @@ jobs:
         run: |
           test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
           node tools/release.mjs --check
-      - name: Install the KDC that the tarballs are tested with
-        run: |
-          sudo apt-get update
-          sudo DEBIAN_FRONTEND=noninteractive apt-get install -y krb5-kdc krb5-admin-server krb5-user
-      - run: npm test
-      - run: npm run release -- --dry-run
       - run: npm run release -- --artifacts
       - uses: actions/upload-artifact@v7
         with: { name: release, path: dist/release }
 
+  # On a runner of each architecture, because `npm ci` can crash under emulation. It gets no secret either.
+  image:
+    needs: build
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    env:
+      ARCH: ${{ matrix.arch }}
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: actions/download-artifact@v7
+        with: { name: release, path: dist/release }
+      - uses: docker/setup-buildx-action@v4
+      - name: Build and start the image
+        run: |
+          node=$(jq -r '.components[] | select(.name == "node") | .version' dist/release/sbom.json)
+          docker buildx build --load --provenance=false --tag "corral:$ARCH" --platform "linux/$ARCH" \
+            --build-arg "NODE_IMAGE=docker.io/library/node:$node-bookworm-slim" \
+            --label "org.opencontainers.image.source=$(jq -r .repository release.json)" \
+            --file deploy/Dockerfile .
+          docker run --rm "corral:$ARCH" --version
+          docker save --output "dist/$ARCH.tar" "corral:$ARCH"
+      - uses: actions/upload-artifact@v7
+        with:
+          name: image-${{ matrix.arch }}
+          path: dist/${{ matrix.arch }}.tar
+
   # The other jobs that publish need this one.
   image-and-chart:
     if: github.event_name == 'push'
-    needs: [audit, build]
+    needs: [gate, audit, build, image]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 20
     environment: release
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/download-artifact@v7
         with: { name: release, path: dist/release }
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: actions/download-artifact@v7
+        with: { pattern: image-*, merge-multiple: true, path: dist }
+      - uses: azure/setup-helm@v5
+        with: { version: v4.2.0 }
       - name: Push the image
         env:
           OCI_USERNAME: ${{ secrets.OCI_USERNAME }}
           OCI_PASSWORD: ${{ secrets.OCI_PASSWORD }}
         run: |
-          version=${GITHUB_REF_NAME#v}
-          registry=$(jq -r .ociRegistry release.json)
-          node=$(jq -r '.components[] | select(.name == "node") | .version' dist/release/sbom.json)
-          docker login "${registry%%/*}" --username "$OCI_USERNAME" --password-stdin <<< "$OCI_PASSWORD"
-          docker buildx build --push --tag "$registry/corral:$version" --platform linux/amd64,linux/arm64 \
-            --build-arg "NODE_IMAGE=docker.io/library/node:$node-bookworm-slim" \
-            --label "org.opencontainers.image.source=$(jq -r .repository release.json)" \
-            --file deploy/Dockerfile .
+          image="$(jq -r .ociRegistry release.json)/corral:${GITHUB_REF_NAME#v}"
+          docker login "${image%%/*}" --username "$OCI_USERNAME" --password-stdin <<< "$OCI_PASSWORD"
+          for arch in amd64 arm64; do
+            docker load --input "dist/$arch.tar"
+            docker tag "corral:$arch" "$image-$arch"
+            docker push "$image-$arch"
+          done
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
       - name: Push the chart
         env:
           OCI_USERNAME: ${{ secrets.OCI_USERNAME }}

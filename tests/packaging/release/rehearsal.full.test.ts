@@ -42,9 +42,8 @@ afterAll(removeScratch);
 beforeAll(() => startVerdaccio(scratch(), npmPort, npmScope));
 beforeAll(() => startOciRegistry(user.path('oci'), ociPort));
 beforeAll(async () => {
-  // The runner has jq and Helm, and may use sudo.
-  const [, installed] = /install -y (.*)/.exec(untagged.find((script) => script.startsWith('sudo'))!)!;
-  await aptInstall(['jq', ...installed.split(' ')]);
+  // The runner has jq and Helm.
+  await aptInstall(['jq']);
   cpSync(await helmProgram(), user.path('node/bin/helm'));
   // npm publishes nothing without a token; this registry ignores it.
   appendFileSync(
@@ -65,12 +64,7 @@ beforeAll(async () => {
   await user.run('corral', 'git -c user.name=test -c user.email=test@example.org commit --all --message=Release');
 });
 
-test.each(untagged.filter((script) => !script.startsWith('sudo')))(
-  'without a tag, the build runs %s',
-  async (script) => {
-    await user.run('corral', script);
-  },
-);
+test.each(untagged)('without a tag, the build runs %s', (script) => user.run('corral', script));
 
 test('only the tagged commit passes the check', async () => {
   const check = (): Promise<string> => user.run('corral', scriptOf('build', 'Check the tag'), tag);
@@ -98,7 +92,7 @@ test('the chart is pushed, and names the image of the release', async () => {
   expect(rendered).toContain(`image: "${image}"`);
 });
 
-// The workflow's own step needs a Docker engine and the public image of Node.
+// The workflow's own steps need a Docker engine and the public image of Node.
 test('an image of the released executable is pushed, pulled and started', async () => {
   const access = [
     '--quiet',
