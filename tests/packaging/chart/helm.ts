@@ -26,12 +26,15 @@ export async function helm(
   return run(await helmProgram(), all, { input: JSON.stringify(values), env });
 }
 
-export const helmProgram = async (): Promise<string> =>
-  join(await condaInstall('helm', ['kubernetes-helm=3.19.0']), 'helm');
+export const helmProgram = async (version = '4.2.0'): Promise<string> =>
+  join(await condaInstall('helm', [`kubernetes-helm=${version}`]), 'helm');
 
 /** The objects of the release `corral`, hooks included. */
 export async function render(values: Values, ...flags: string[]): Promise<Manifest[]> {
-  const text = await helm(['template', 'corral', chart, ...flags], values);
+  return objectsOf(await helm(['template', 'corral', chart, ...flags], values));
+}
+
+export function objectsOf(text: string): Manifest[] {
   // Kubernetes reads YAML 1.1, in which `yes` is a boolean.
   return parseAllDocuments(text, { version: '1.1' }).map((document) => {
     if (document.errors.length > 0) throw document.errors[0];

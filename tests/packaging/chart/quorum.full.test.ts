@@ -68,7 +68,9 @@ test('a rejected upgrade removes no member, and a rollback starts no new ensembl
       );
   });
   await step('all members stay and can restart after Kubernetes has rejected the StatefulSet', async () => {
-    await expect(release.apply({ replicaCount: 1, podLabels: { a: 'not valid' } })).rejects.toThrow('cannot patch');
+    await expect(release.apply({ replicaCount: 1, podLabels: { a: 'not valid' } })).rejects.toThrow(
+      /StatefulSet.*Invalid value: "not valid"/,
+    );
     await until(async () => (await release.pod(0)).log.includes('has not scaled down'));
     await release.stop([2]);
     await release.start([2]);

@@ -6,8 +6,9 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { messageOf } from '../../harness/errors.ts';
 import { asset, root } from '../../harness/places.ts';
+import { run } from '../../harness/process.ts';
 import { isFull } from '../../harness/tier.ts';
-import { chart, helm, render, valueSets } from './helm.ts';
+import { chart, helm, helmProgram, namespace, objectsOf, render, valueSets } from './helm.ts';
 import type { Values } from './helm.ts';
 import { nameOf } from './objects.ts';
 import { changes, steady, written } from './recording.ts';
@@ -68,6 +69,11 @@ test.each(valueSets)('the values "%s" render as recorded', async (name, values) 
   const tree = name === 'defaults' ? defaults : changes(defaults, steady(await render(values), appVersion));
   expect.soft(existsSync(file), `${file} exists`).toBe(true);
   await expect(written(tree)).toMatchFileSnapshot(file);
+});
+
+test('Helm 3 renders the same objects', async () => {
+  const text = await run(await helmProgram('3.19.0'), ['template', 'corral', chart, '--namespace', namespace]);
+  expect(steady(objectsOf(text), appVersion)).toEqual(defaults);
 });
 
 test.each(Object.entries(refused))('the chart refuses %s', async (_, [set, message]) => {
