@@ -243,12 +243,15 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
           await pauseIn(ensemble, 1000 * Math.floor(n / 10));
           try {
             results.push((await counter(clients[n % sessions], '/n').add(1n)).after);
-          } catch {
+          } catch (error) {
+            if (!ZkError.is(error) || !error.ambiguous) throw error;
             inDoubt++;
           }
         };
         await Promise.all(each.map(add));
         const value = await counter(clients[0], '/n').value();
+        // The faults are short, so nearly every addition finds out whether it has counted.
+        expect(inDoubt).toBeLessThanOrEqual(contenders / 20);
         expect(new Set(results).size).toBe(results.length);
         expect(BigInt(results.length) <= value && value <= BigInt(results.length) + inDoubt).toBe(true);
       };

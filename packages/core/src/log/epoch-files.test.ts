@@ -1,5 +1,8 @@
 import { encodeText, zxidOf } from '@corral/protocol';
 import { beforeEach, expect, test } from 'vitest';
+import { bootMember } from '../hosting/boot.ts';
+import { RestoredState } from '../state/restored-state.ts';
+import { plainOptions } from '../testing/memory-replica.ts';
 import { restoreEpochs } from './epoch-files.ts';
 import type { EpochNumbers } from './epoch-files.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
@@ -41,7 +44,12 @@ test('a server that stopped during its first synchronization may not vote', () =
 test('without its history a server has no vote, whatever epochs it knows', () => {
   put('acceptedEpoch', '3');
   put('currentEpoch', '3');
-  expect(restore(0, 0, true)).toMatchObject({ accepted: 3, current: 3, isLost: false });
+  const options = { snapDir: dir, logDir: dir, initializeFile: `${dir}/initialize` };
+  const aside = { maySetAside: true, asideName: 'aside', settingAside: () => undefined };
+  expect(bootMember(files, { ...options, ...aside }, () => new RestoredState(plainOptions))).toMatchObject({
+    epochs: { accepted: 3, current: 3, isLost: false },
+    noVote: ['empty'],
+  });
 });
 
 test('a current epoch below the last transaction means an interrupted synchronization, and is kept', () => {

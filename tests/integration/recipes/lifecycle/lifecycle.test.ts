@@ -186,11 +186,15 @@ it('a second close leaves the node of a successor alone', async () => {
   expect(await zk.exists(second.path)).toEqual(before);
 });
 
-it.each(Object.entries(subjects))('%s backs off while the server throttles writes', async (_, { prepare, use }) => {
+const onlyReading = ['barrier', 'treeCache', 'services.of'];
+
+it.each(Object.entries(subjects))('%s backs off while the server throttles writes', async (name, { prepare, use }) => {
   await prepare?.(await server.connect());
   const { hits } = server.faults.inject({ op: 'write', times: 200, do: { error: 'ThrottledOp' } });
   use(zk, () => sleep(workMs), { signal: stop.signal, stopTimeout }).catch(() => undefined);
   await server.clock.advance('5s');
-  expect(hits.length).toBeLessThan(30);
+  const [least, most] = onlyReading.includes(name) ? [0, 0] : [3, 29];
+  expect(hits.length).toBeGreaterThanOrEqual(least);
+  expect(hits.length).toBeLessThanOrEqual(most);
   stop.abort();
 });
