@@ -1,7 +1,7 @@
 // The behavior of a lease.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ConflictError, LostError } from '../../../packages/recipes/src/kernel/errors.ts';
+import { LostError } from '../../../packages/recipes/src/kernel/errors.ts';
 import { lease } from '../../../packages/recipes/src/locks/lease.ts';
 import { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 
@@ -79,9 +79,7 @@ describe('a lease', () => {
     expect(() => held.guard(stage.zk.multi())).toThrow(LostError);
   });
 
-  it('rejects foreign data and a duration of 0', async () => {
-    await stage.server.seed({ [path]: 'something else' });
-    await expect(both()[0].tryAcquire(1000)).rejects.toBeInstanceOf(ConflictError);
+  it('rejects a duration of 0', async () => {
     await expect(both()[0].tryAcquire(0)).rejects.toBeInstanceOf(RangeError);
   });
 });

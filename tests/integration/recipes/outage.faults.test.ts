@@ -24,7 +24,6 @@ import {
   persistentTtlNode,
   queue,
   rwLock,
-  semaphore,
   services,
   step,
   treeCache,
@@ -73,10 +72,6 @@ const waits = recipeTable<Wait>(
     'rwLock.acquireWrite': {
       begin: (zk) => rwLock(zk, '/w').acquireWrite(),
       prepare: (o) => holder(rwLock(o, '/w').acquireRead()),
-    },
-    'semaphore.acquire': {
-      begin: (zk) => semaphore(zk, '/w', { permits: 1 }).acquire(),
-      prepare: (o) => holder(semaphore(o, '/w', { permits: 1 }).acquire()),
     },
     'election.campaign': {
       begin: (zk) => election(zk, '/w').campaign(),
@@ -157,6 +152,7 @@ const waits = recipeTable<Wait>(
   },
   {
     'the next table has it': ['persistentNode', 'persistentTtlNode'],
+    'a race in tests/interleaving has it': ['semaphore'],
     'it ends with the timeout of a call': ['lease', 'counter', 'ids', 'rateLimiter'],
   },
 );
