@@ -16,6 +16,7 @@ const pages: Record<string, string[]> = {
   '0.2.md': ['ae08aaa', '8e65f7d', 'f5b74321', '7b7e63eb'],
   '0.3.md': ['66399a5f'],
   '0.4.md': ['fe03ba82'],
+  '0.5.md': ['4c7b8e0e'],
 };
 
 /** Below the introduction, all text but headings is a note. Indented lines belong to the note above them. */

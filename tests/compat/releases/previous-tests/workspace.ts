@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { asset, root } from '../../../harness/places.ts';
 import { run } from '../../../harness/process.ts';
 import { records } from '../gate.ts';
+import { patches } from './patches.ts';
 import { prune } from './prune.ts';
 import type { Pruned } from './prune.ts';
 
@@ -47,6 +48,10 @@ export class Workspace {
     await this.#extract();
     const files = readdirSync(this.#dir, { recursive: true, encoding: 'utf8' });
     for (const file of files.filter(isProduct)) this.#forward(file);
+    for (const [file, patch] of Object.entries(patches)) {
+      const path = join(this.#dir, file);
+      writeFileSync(path, patch(readFileSync(path, 'utf8')));
+    }
     this.#linkBuild();
     return files
       .filter((file) => /(?<!\.full)\.test\.ts$/.test(file) && areas.some((area) => area.test(file)))
