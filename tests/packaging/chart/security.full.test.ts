@@ -65,7 +65,8 @@ test('a release on IPv6 with TLS and logins is upgraded, backed up and restored'
   await step('a certificate for another cluster domain is not reused', async () => {
     const old = await certificate(release);
     await release.uninstall();
-    await release.apply({ tls, clusterDomain: 'other.example' }, '--no-hooks');
+    // The renewal above has edited this Secret, and Helm 4 overwrites the fields of another writer only with this flag.
+    await release.apply({ tls, clusterDomain: 'other.example' }, '--no-hooks', '--force-conflicts');
     expect((await certificate(release)).cert).not.toBe(old.cert);
   });
 });
