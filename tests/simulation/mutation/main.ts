@@ -66,7 +66,8 @@ const copy = join(directory, 'packages/core/src');
 function prepareTests(): void {
   mkdirSync(copy, { recursive: true });
   cpSync(core, copy, { recursive: true });
-  cpSync(join(root, 'packages/core/package.json'), join(directory, 'packages/core/package.json'));
+  for (const file of ['packages/core/package.json', 'tests/harness/tier.ts'])
+    cpSync(join(root, file), join(directory, file));
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   writeFileSync(join(directory, 'vitest.config.mjs'), 'export default { test: { testTimeout: 0, hookTimeout: 0 } };');
 }
