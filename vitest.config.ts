@@ -3,29 +3,27 @@ import { configDefaults, defineConfig } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 import { isFull } from './tests/harness/tier.ts';
-import { parts, prefixes } from './tests/tiers.mjs';
+import { laneOf, parts, prefixes } from './tests/tiers.mjs';
 import { compiledPackages } from './tools/test/compiled.mjs';
 
 // `npm test` has built the packages. Without a build, the private "corral-source" condition leads to their sources.
 const isBuilt = process.env.TEST_BUILT === '1';
 const resolve = isBuilt ? {} : { conditions: ['corral-source'] };
 
-/** These run one after the other. Unit tests hardly wait, but tests with processes would leave cores idle. */
-const groups = {
-  quick: { maxWorkers: Math.min(4, availableParallelism()), sequence: { groupOrder: 1 } },
-  processes: { maxWorkers: isFull ? 3 : 4, sequence: { groupOrder: 2 } },
-  alone: { maxWorkers: 1, sequence: { groupOrder: 3 } },
-};
+const cores = availableParallelism();
+/** Files at a time in each lane. One vitest process runs the lanes in this order; `.ci/run` lets some overlap. */
+const workers = { quick: Math.min(4, cores), waits: 4, computes: cores, guest: cores, alone: 1 };
 
 const globOf = (prefix: string): string => `${prefix}${prefix.endsWith('/') ? '**/*.' : '{,*.}'}test.{ts,mjs}`;
 
-const projects = Object.entries(parts).flatMap(([name, { tier, paths, shared, alone, mocked = [] }]) => {
+const projects = Object.entries(parts).flatMap(([name, { paths, shared, mocked = [] }]) => {
   if (paths === undefined) return [];
   const include = paths.map(globOf);
   const exclude = prefixes
     .filter(({ prefix, part }) => part !== name && paths.some((own) => prefix.startsWith(own)))
     .map(({ prefix }) => globOf(prefix));
-  const order = alone ? groups.alone : tier === 'quick' ? groups.quick : groups.processes;
+  const lane = laneOf(name);
+  const order = { maxWorkers: workers[lane], sequence: { groupOrder: 1 + Object.keys(workers).indexOf(lane) } };
   const plugins = isBuilt ? [compiledPackages(mocked)] : [];
   return [{ extends: true as const, plugins, test: { name, include, exclude, isolate: !shared, ...order } }];
 });

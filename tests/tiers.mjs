@@ -1,41 +1,70 @@
-// The one table of test tiers. vitest.config.ts, `.ci/run` and the hosted workflow read it. It is plain JavaScript, because
-// the workflow reads it before anything is installed.
+// The one table of the commands that run tests, and of their parts. vitest.config.ts, `.ci/run` and the hosted workflows
+// read it. It is plain JavaScript, because the workflows read it before anything is installed.
 
 /**
- * @typedef {'quick' | 'ci' | 'full'} Tier `npm test`, `.ci/run` and `.ci/run full`. Each includes the one before it.
+ * @typedef {'quick' | 'ci' | 'release' | 'platforms' | 'soak'} Tier `npm test`, `.ci/run`, and `.ci/run TIER`.
+ *
+ * @typedef {object} Command
+ * @property {Tier[]} tiers It runs their parts.
+ * @property {Record<string, string>} env The size of its tests; see harness/tier.ts.
+ * @property {boolean} [isGate] Its parts share vitest processes, so that no core waits for the last file of a part.
+ * @property {boolean} [drawsSeed] Otherwise the seed is 1.
+ *
+ * @typedef {'waits' | 'computes' | 'guest' | 'alone'} Lane How a part uses the machine; see tools/test/schedule.mjs.
+ *
  * @typedef {object} Part
- * @property {Tier} tier The first tier that runs the part. Only `full` runs a `*.full.test.ts`.
+ * @property {Tier[]} tiers
+ * @property {Lane} [lane] By default, `waits`.
  * @property {string[]} [paths] Prefixes of its test files. A file belongs to the part with the longest one.
  * @property {string[]} [command] A program instead of a vitest project.
  * @property {string[]} [reads] Prefixes of the docs and the other parts' tests that it checks; see tools/test/inputs.mjs.
  * @property {string[]} [mocked] Packages that load as source, because tests replace modules in them.
  * @property {boolean} [shared] Its files share worker processes, so that each module loads once.
  * @property {boolean} [offline] It runs in a network namespace that has only loopback.
- * @property {boolean} [alone] It depends on real time, so it runs one file at a time, and nothing beside it.
  */
+
+const long = { TIER: 'full', LONG: '1' };
+
+/** @type {Record<string, Command>} */
+export const commands = {
+  ci: { tiers: ['quick', 'ci'], env: { TIER: 'ci' }, isGate: true },
+  release: { tiers: ['quick', 'ci', 'release'], env: { TIER: 'full' }, isGate: true },
+  platforms: { tiers: ['platforms'], env: long },
+  soak: { tiers: ['soak'], env: long, drawsSeed: true },
+  full: { tiers: ['quick', 'ci', 'release', 'platforms', 'soak'], env: long, drawsSeed: true },
+};
 
 /** @param {string} dir @param {string} names */
 const under = (dir, names) => names.split(' ').map((name) => `${dir}/${name}`);
 
 const everything = [''];
 const docs = ['docs/', 'README'];
+const imagePage = 'docs/guide/operate/image.md';
 const installPage = 'docs/guide/operate/install.md';
 const kubernetesPage = 'docs/guide/operate/kubernetes.md';
 /** Coverage is measured only inside vitest, so it takes the tests that mostly run the product there. */
 const covered = ['packages/', ...under('tests/integration', 'server/ client/ testing/ cli/commands/')];
 
-/** The parts with the longest files come first, so that all workers end together. @type {Record<string, Part>} */
+/** @param {string} prefix @param {string[]} [reads] @returns {Part} */
+const guest = (prefix, reads = []) => ({
+  tiers: ['platforms'],
+  lane: 'guest',
+  paths: [`tests/packaging/guest/${prefix}`],
+  reads,
+});
+
+/** In each lane, the parts with the longest files come first, so that all workers end together. @type {Record<string, Part>} */
 export const parts = {
-  smoke: { tier: 'quick', paths: ['tests/smoke/'] },
+  smoke: { tiers: ['quick'], paths: ['tests/smoke/'] },
   unit: {
-    tier: 'quick',
+    tiers: ['quick', 'soak'],
     paths: ['packages/', 'bench/', 'tools/', 'tests/harness/'],
     // On Windows, tests/harness/setup.ts replaces node:path for some of them.
     mocked: process.platform === 'win32' ? ['server', 'cli'] : [],
     shared: true,
   },
   'unit-mocks': {
-    tier: 'quick',
+    tiers: ['quick'],
     paths: [
       ...under('packages/cli/src', 'admin-client/passwords. commands/cluster/reconfigure. installation/plain-server.'),
       ...under('packages/cli/src', 'commands/console/members.'),
@@ -45,75 +74,20 @@ export const parts = {
     mocked: ['server', 'cli'],
     shared: true,
   },
-  repository: { tier: 'quick', paths: ['tests/repository/'], reads: everything, shared: true },
-  lint: { tier: 'ci', command: ['npm', 'exec', '-c', 'node tools/lint.mjs'], reads: everything },
-  releases: { tier: 'ci', paths: ['tests/compat/releases/'], reads: ['docs/reference/', 'docs/upgrades/'] },
-  'releases-tests': {
-    tier: 'full',
-    command: ['node', 'dist/programs/tests/compat/releases/previous-tests/main.js'],
-    reads: ['tests/compat/releases/'],
+  repository: { tiers: ['quick'], paths: ['tests/repository/'], reads: everything, shared: true },
+
+  lint: { tiers: ['ci'], lane: 'computes', command: ['npm', 'exec', '-c', 'node tools/lint.mjs'], reads: everything },
+  'simulation-seeds': { tiers: ['ci', 'soak'], lane: 'computes', paths: ['tests/simulation/campaign/campaign.'] },
+  interleaving: {
+    tiers: ['ci', 'soak'],
+    lane: 'computes',
+    paths: ['tests/interleaving/'],
+    reads: ['tests/simulation/mutants/'],
   },
-  chart: { tier: 'ci', paths: ['tests/packaging/chart/'] },
-  alerts: { tier: 'ci', paths: ['tests/packaging/monitoring/'] },
-  'chart-quorum': { tier: 'full', paths: under('tests/packaging/chart', 'quorum. restarts.') },
-  'chart-operation': { tier: 'full', paths: ['tests/packaging/chart/operation.'], reads: [kubernetesPage] },
-  'chart-scaling': { tier: 'full', paths: under('tests/packaging/chart', 'scaling. manifest.') },
-  npm: { tier: 'ci', paths: ['tests/packaging/npm/'] },
-  'npm-git': { tier: 'full', paths: ['tests/packaging/git/'] },
-  'npm-versions': { tier: 'full', paths: ['tests/packaging/npm-versions/'], reads: [installPage] },
-  'npm-versions-git': { tier: 'full', paths: ['tests/packaging/npm-versions/git-url.'], reads: [installPage] },
-  rehearsal: { tier: 'full', paths: ['tests/packaging/release/'] },
-  packages: {
-    tier: 'full',
-    paths: under('tests/packaging', 'executable/ debian/ image/'),
-    reads: ['docs/guide/operate/image.md'],
-  },
-  'packages-data': { tier: 'full', paths: under('tests/packaging', 'backup/ migrate/') },
-  guest: { tier: 'full', paths: ['tests/packaging/guest/'] },
-  'guest-power': { tier: 'full', paths: ['tests/packaging/guest/power.'] },
-  'guest-snap': { tier: 'full', paths: ['tests/packaging/guest/snap.'] },
-  'guest-ensemble': { tier: 'full', paths: ['tests/packaging/guest/ensemble/'], alone: true },
-  'guest-docker': {
-    tier: 'full',
-    paths: ['tests/packaging/guest/containers/docker.'],
-    reads: ['docs/guide/operate/image.md'],
-  },
-  'guest-kubelet': { tier: 'full', paths: ['tests/packaging/guest/containers/kubelet/'], reads: [kubernetesPage] },
-  'guest-kubelet-update': {
-    tier: 'full',
-    paths: ['tests/packaging/guest/containers/kubelet/update.'],
-    reads: [kubernetesPage],
-  },
-  manual: { tier: 'full', paths: ['tests/integration/manual/'], reads: ['docs/guide/operate/'] },
-  fuzz: { tier: 'full', paths: under('tests/fuzz', 'client/ http/') },
-  // A corrupt greeting can make a server connect to any address.
-  peers: { tier: 'full', paths: ['tests/fuzz/peer/'], offline: true, alone: true },
-  differential: { tier: 'ci', paths: under('tests/compat', 'differential/ installations/') },
-  'differential-configurations': { tier: 'ci', paths: ['tests/compat/configurations/'] },
-  apache: { tier: 'ci', paths: under('tests/compat', 'disk/ bounds/ security/') },
-  'apache-mixed': { tier: 'ci', paths: ['tests/compat/mixed-ensemble/'] },
-  'apache-aged': { tier: 'full', paths: ['tests/compat/aged/'], alone: true },
-  // Its rows mostly wait, so its three files overlap.
-  'bad-days': { tier: 'full', paths: ['tests/compat/bad-days/'] },
-  clients: { tier: 'ci', paths: under('tests/compat', 'clients/ recipes/') },
-  systems: { tier: 'full', paths: ['tests/compat/systems/'] },
-  'systems-applications': { tier: 'full', paths: under('tests/compat/systems', 'restore/ discovery/') },
-  browser: { tier: 'ci', paths: ['tests/browser/'] },
-  'browser-remote': { tier: 'full', paths: ['tests/browser/remote/'] },
-  'browser-site': { tier: 'full', paths: under('tests/browser', 'site. api-pages.'), reads: docs },
-  platforms: { tier: 'full', paths: ['tests/platforms/'] },
-  bench: { tier: 'full', paths: ['tests/bench/'] },
-  faults: { tier: 'ci', paths: ['tests/faults/'] },
-  memory: { tier: 'full', paths: under('tests/faults', 'full-tree. leak.'), alone: true },
-  docs: { tier: 'ci', paths: ['tests/integration/docs/', 'packages/site/'], reads: docs, shared: true },
-  'simulation-seeds': { tier: 'ci', paths: ['tests/simulation/campaign/campaign.'] },
-  'simulation-starts': {
-    tier: 'ci',
-    paths: ['tests/simulation/starts/'],
-    shared: true,
-  },
+  'simulation-starts': { tiers: ['ci', 'soak'], lane: 'computes', paths: ['tests/simulation/starts/'], shared: true },
   simulation: {
-    tier: 'ci',
+    tiers: ['ci', 'soak'],
+    lane: 'computes',
     paths: [
       'tests/simulation/',
       ...under('packages/sim', 'test/ src/run/ src/lab/ src/clients/'),
@@ -122,29 +96,90 @@ export const parts = {
     ],
     shared: true,
   },
-  integration: { tier: 'ci', paths: ['tests/integration/', 'tests/fuzz/client/bad-input.', 'examples/'], shared: true },
-  interleaving: { tier: 'ci', paths: ['tests/interleaving/'], reads: ['tests/simulation/mutants/'] },
-  'integration-calls': { tier: 'ci', paths: ['tests/integration/recipes/lifecycle/calls.'] },
-  timing: {
-    tier: 'ci',
-    paths: ['tests/integration/timing/', ...under('tests/faults', 'handover. partition/ soak/ queue/')],
-    alone: true,
+
+  'differential-configurations': { tiers: ['ci', 'soak'], paths: ['tests/compat/configurations/'] },
+  systems: { tiers: ['release'], paths: ['tests/compat/systems/'] },
+  'systems-applications': { tiers: ['release'], paths: under('tests/compat/systems', 'restore/ discovery/') },
+  'bad-days': { tiers: ['release'], paths: ['tests/compat/bad-days/'] },
+  manual: { tiers: ['release'], paths: ['tests/integration/manual/'], reads: ['docs/guide/operate/'] },
+  releases: { tiers: ['ci'], paths: ['tests/compat/releases/'], reads: ['docs/reference/', 'docs/upgrades/'] },
+  'releases-tests': {
+    tiers: ['release'],
+    command: ['node', 'dist/programs/tests/compat/releases/previous-tests/main.js'],
+    reads: ['tests/compat/releases/'],
   },
-  limits: { tier: 'ci', paths: ['tests/fuzz/limits/'], alone: true },
+  chart: { tiers: ['ci'], paths: ['tests/packaging/chart/'] },
+  alerts: { tiers: ['ci'], paths: ['tests/packaging/monitoring/'] },
+  npm: { tiers: ['ci'], paths: ['tests/packaging/npm/'] },
+  packages: {
+    tiers: ['release', 'platforms'],
+    paths: under('tests/packaging', 'executable/ debian/ image/'),
+    reads: [imagePage],
+  },
+  'packages-data': { tiers: ['release', 'platforms'], paths: under('tests/packaging', 'backup/ migrate/') },
+  differential: { tiers: ['ci', 'soak'], paths: under('tests/compat', 'differential/ installations/') },
+  apache: { tiers: ['ci'], paths: under('tests/compat', 'disk/ bounds/ security/') },
+  'apache-mixed': { tiers: ['ci', 'soak'], paths: ['tests/compat/mixed-ensemble/'] },
+  clients: { tiers: ['release'], paths: under('tests/compat', 'clients/ recipes/') },
+  browser: { tiers: ['ci'], paths: ['tests/browser/'] },
+  'browser-remote': { tiers: ['release'], paths: ['tests/browser/remote/'] },
+  'browser-site': { tiers: ['release'], paths: under('tests/browser', 'site. api-pages.'), reads: docs },
+  faults: { tiers: ['ci', 'soak'], paths: ['tests/faults/'] },
+  docs: { tiers: ['ci'], paths: ['tests/integration/docs/', 'packages/site/'], reads: docs, shared: true },
+  integration: {
+    tiers: ['ci', 'soak'],
+    paths: ['tests/integration/', 'tests/fuzz/client/bad-input.', 'examples/'],
+    shared: true,
+  },
+  fuzz: { tiers: ['soak'], paths: under('tests/fuzz', 'client/ http/') },
+  bench: { tiers: ['soak'], paths: ['tests/bench/'] },
+  'integration-calls': { tiers: ['ci', 'soak'], paths: ['tests/integration/recipes/lifecycle/calls.'] },
   // Larger campaigns would cover the same lines.
   coverage: {
-    tier: 'full',
+    tiers: ['soak'],
     command: ['env', 'TIER=ci', 'node', 'tools/test.mjs', '--coverage', ...covered],
     reads: covered,
   },
+
+  platforms: { tiers: ['platforms'], paths: ['tests/platforms/'] },
+  'chart-quorum': { tiers: ['platforms'], paths: under('tests/packaging/chart', 'quorum. restarts.') },
+  'chart-operation': { tiers: ['platforms'], paths: ['tests/packaging/chart/operation.'], reads: [kubernetesPage] },
+  'chart-scaling': { tiers: ['platforms'], paths: under('tests/packaging/chart', 'scaling. manifest.') },
+  'npm-git': { tiers: ['platforms'], paths: ['tests/packaging/git/'] },
+  'npm-versions': { tiers: ['platforms'], paths: ['tests/packaging/npm-versions/'], reads: [installPage] },
+  'npm-versions-git': { tiers: ['platforms'], paths: ['tests/packaging/npm-versions/git-url.'], reads: [installPage] },
+  'npm-toolchains': { tiers: ['platforms'], paths: ['tests/packaging/npm/toolchains.'] },
+  rehearsal: { tiers: ['platforms'], paths: under('tests/packaging', 'release/ npm/dry-run.') },
+
+  'guest-power': guest('power.'),
+  'guest-kubelet': guest('containers/kubelet/', [kubernetesPage]),
+  'guest-kubelet-update': guest('containers/kubelet/update.', [kubernetesPage]),
+  'guest-docker': guest('containers/docker.', [imagePage]),
+  'guest-snap': guest('snap.'),
+  guest: guest(''),
+
+  'guest-ensemble': { ...guest('ensemble/'), lane: 'alone' },
+  timing: {
+    tiers: ['release', 'soak'],
+    lane: 'alone',
+    paths: ['tests/integration/timing/', ...under('tests/faults', 'handover. partition/')],
+  },
+  'timing-recipes': { tiers: ['soak'], lane: 'alone', paths: under('tests/faults', 'soak/ queue/') },
+  // The explorer gives its simulator one minute, in which a test lets it run to its limit of events.
+  'browser-explorer': { tiers: ['release'], lane: 'alone', paths: ['tests/browser/explorer.'] },
+  limits: { tiers: ['release'], lane: 'alone', paths: ['tests/fuzz/limits/'] },
+  memory: { tiers: ['soak'], lane: 'alone', paths: under('tests/faults', 'full-tree. leak.') },
+  'apache-aged': { tiers: ['soak'], lane: 'alone', paths: ['tests/compat/aged/'] },
+  // A corrupt greeting can make a server connect to any address.
+  peers: { tiers: ['soak'], lane: 'alone', paths: ['tests/fuzz/peer/'], offline: true },
 };
 
-/** @type {Tier[]} */
-const tiers = ['quick', 'ci', 'full'];
+/** @param {Tier[]} tiers */
+export const partsOf = (...tiers) =>
+  Object.keys(parts).filter((name) => parts[name].tiers.some((tier) => tiers.includes(tier)));
 
-/** @param {Tier} tier */
-export const partsOf = (tier) =>
-  Object.keys(parts).filter((name) => tiers.indexOf(parts[name].tier) <= tiers.indexOf(tier));
+/** @param {string} part @returns {Lane | 'quick'} */
+export const laneOf = (part) => (parts[part].tiers.includes('quick') ? 'quick' : (parts[part].lane ?? 'waits'));
 
 /** Every prefix with its part, the longest first. */
 export const prefixes = Object.entries(parts)

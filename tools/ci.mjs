@@ -1,138 +1,136 @@
 // Implements `.ci/run`. A failed part does not stop the others.
 
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parts, partsOf } from '../tests/tiers.mjs';
+import { commands, laneOf, parts, partsOf } from '../tests/tiers.mjs';
+import { readArguments, refuse } from './test/arguments.mjs';
 import { hashOfInputs, readCheckout } from './test/inputs.mjs';
-import { failure, readResult, summaryOf, writeResult } from './test/results.mjs';
+import * as results from './test/results.mjs';
+import { schedule } from './test/schedule.mjs';
 
-const minutesMax = Number(process.env.PART_MINUTES ?? 45);
-
-// The parts have process groups of their own, which the exit handlers stop.
+// The jobs have process groups of their own, which the exit handlers stop.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(130));
 
-const args = process.argv.slice(2);
-const tier = args.includes('full') ? 'full' : 'ci';
-const named = args.filter((arg) => !['full', '--resume', '--list', '--exact'].includes(arg));
-const unknown = named.find((name) => !Object.hasOwn(parts, name));
-if (unknown !== undefined) {
-  if (unknown !== '--help') console.error(`there is no part named ${unknown}`);
-  console.error(`usage: .ci/run [full] [--resume] [--list] [--exact] [PART...]
-  full      every part at full size, one after the other, with a new seed
-  --resume  skips the parts that have passed with their present files; the others keep their seed
-  --list    prints the parts as JSON
-  --exact   PART does not select the parts named PART-*
-parts: ${partsOf('ci').join(' ')}
-only in full: ${Object.keys(parts)
-    .filter((name) => parts[name].tier === 'full')
-    .join(' ')}
-Most parts need root on Debian; see tests/README.md.`);
-  process.exit(unknown === '--help' ? 0 : 2);
-}
-/** @param {string} name */
-const isImplied = (name) => named.length === 0 || (!args.includes('--exact') && named.includes(name.split('-')[0]));
-const chosen = Object.keys(parts).filter(
-  (name) => named.includes(name) || (partsOf(tier).includes(name) && isImplied(name)),
-);
-if (args.includes('--list')) {
-  console.log(JSON.stringify(chosen));
-  process.exit(0);
-}
-
-const dir = resolve('.interop/results', tier);
+const { command, chosen, minutes, partMinutes, resumes } = readArguments(process.argv.slice(2));
+const { env: size, isGate = false, drawsSeed } = commands[command];
+const dir = resolve('.interop/results', command);
 const files = readCheckout();
-const resumes = args.includes('--resume');
-if (resumes && files.size === 0) {
-  console.error('--resume needs a git checkout, to tell which files have changed');
-  process.exit(2);
-}
-const newSeed = `${tier === 'ci' ? 1 : randomInt(2 ** 28)}`;
-/** @type {NodeJS.ProcessEnv} */
-const env = { ...process.env, TIER: tier };
+if (resumes && files.size === 0) refuse('--resume needs a git checkout, to tell which files have changed');
+const commit = spawnSync('git', ['describe', '--always', '--dirty'], { encoding: 'utf8' }).stdout?.trim() || 'unknown';
+
+const minutesNow = () => process.uptime() / 60;
+const minutesLeft = () => (minutes ?? Infinity) - minutesNow();
+/** @param {string} name */
+const resultOf = (name) => results.readResult(dir, name);
 /** @type {Record<string, string>} */
 const seeds = {};
-/** @type {Record<string, number>} */
-const seconds = {};
+/** @type {Promise<string> | undefined} */
+let shippedPath;
 
-/** @param {string} name */
-const hasPassed = (name) => readResult(dir, name).failures.length === 0;
-const open = chosen.filter(begin);
-console.log(`tier ${tier}, parts: ${open.join(' ')}`);
-if (open.length > 0 && (await run(['npm', 'run', 'build']))) await (tier === 'full' ? runInTurn() : runTogether());
-
-console.log(`\ntier ${tier}, ${Math.round(process.uptime())} s`);
-for (const name of chosen) {
-  const time = name in seconds ? `, ${seconds[name]} s` : open.includes(name) ? '' : ' (earlier run)';
-  console.log(`  ${name}: ${hasPassed(name) ? 'ok' : 'FAILED'}, SEED=${seeds[name]}${time}`);
+const all = await runRound(resumes);
+const hasFailed = () => all.some((result) => result.failures.length > 0);
+if (minutes !== undefined) {
+  while (minutesLeft() > 0 && !hasFailed()) all.push(...(await runRound(false)));
+  if (!all.some((result) => result.passed > 0)) all[0].failures.push(`no test file passed in ${minutes} minutes`);
 }
-console.log(summaryOf(chosen.map((name) => readResult(dir, name))));
-process.exitCode = chosen.every(hasPassed) ? 0 : 1;
+console.log(`\n${results.slowestOf(all)}`);
+console.log(`\n${command}: commit ${commit}, ${minutesNow().toFixed(1)} minutes`);
+console.log(results.summaryOf(all));
+process.exitCode = hasFailed() ? 1 : 0;
 
-/** Chooses the seed of a part and discards its result, or returns false if that still holds. @param {string} name */
-function begin(name) {
+/** Runs each part once. @param {boolean} keepsResults */
+async function runRound(keepsResults) {
+  const newSeed = `${drawsSeed ? randomInt(2 ** 28) : 1}`;
+  const open = chosen.filter((name) => begin(name, newSeed, keepsResults));
+  console.log(`${command}, parts: ${open.join(' ')}`);
+  if (open.length === 0 || (await run(['npm', 'run', 'build'], partMinutes))) await schedule(open, isGate, runJob);
+  else fail(open, 'the build failed');
+
+  console.log(`\n${results.timesHeader}  parts, as the sum of their files`);
+  for (const name of chosen) {
+    const { failures, hasEnded, times } = resultOf(name);
+    const state = failures.length > 0 ? 'FAILED' : hasEnded ? 'ok' : 'unfinished';
+    const when = open.includes(name) ? '' : ' (earlier run)';
+    console.log(`${results.columnsOf(times)}  ${name}: ${state}, SEED=${seeds[name]}${when}`);
+  }
+  return chosen.map(resultOf);
+}
+
+/**
+ * Chooses the seed of a part and discards its result, or returns false if that still holds.
+ * @param {string} name @param {string} newSeed @param {boolean} keepsResult
+ */
+function begin(name, newSeed, keepsResult) {
   const file = join(dir, `${name}.inputs`);
-  const before = resumes && existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+  const before = keepsResult && existsSync(file) ? readFileSync(file, 'utf8') : undefined;
   // A new seed would hide the failure that is being fixed.
-  seeds[name] = env.SEED ?? (tier === 'full' ? before?.split(' ')[0] : undefined) ?? newSeed;
+  seeds[name] = process.env.SEED ?? (drawsSeed ? before?.split(' ')[0] : undefined) ?? newSeed;
   const inputs = [seeds[name], hashOfInputs(name, files)].join(' ');
-  if (inputs === before && hasPassed(name)) return false;
-  mkdirSync(dir, { recursive: true });
-  rmSync(join(dir, name), { force: true });
+  if (inputs === before && results.hasPassed(resultOf(name))) return false;
+  results.writeResult(dir, name, results.noResult());
   writeFileSync(file, inputs);
   return true;
 }
 
-/** Each part has a process of its own, so that a crash or a hang costs no other. */
-async function runInTurn() {
-  await useShippedNode();
-  for (const name of open) await runParts([name]);
+/** @param {import('./test/schedule.mjs').Job} names */
+async function runJob(names) {
+  const [first] = names;
+  const isCommand = parts[first].command !== undefined;
+  const PATH = isGate && laneOf(first) === 'quick' ? process.env.PATH : await (shippedPath ??= pathWithShippedNode());
+  const limit = Math.min(partMinutes, minutesLeft());
+  if (limit <= 0) return;
+
+  console.log(`\n${names.join(' ')}: SEED=${seeds[first]}`);
+  const began = minutesNow();
+  const succeeded = await run(wordsOf(names), limit, { PATH, SEED: seeds[first], TEST_RESULTS: isCommand ? '' : dir });
+  const took = minutesNow() - began;
+  console.log(`${names.join(' ')}: took ${took.toFixed(1)} minutes`);
+  if (isCommand) {
+    const times = [{ name: first, seconds: 60 * took }];
+    results.writeResult(dir, first, { ...results.noResult(), passed: succeeded ? 1 : 0, hasEnded: succeeded, times });
+  }
+
+  // The soak's time is over, which is no fault of the part.
+  if (took >= limit && limit < partMinutes) return;
+  const unfinished = names.filter((name) => !resultOf(name).hasEnded);
+  if (took >= limit) fail(unfinished, `stopped at the limit of ${partMinutes} minutes`);
+  else fail(unfinished, isCommand ? 'its command failed' : 'did not run to its end');
+  if (!succeeded && names.map(resultOf).every(results.hasPassed)) fail(names, 'vitest failed outside the tests');
 }
 
-async function runTogether() {
-  const quick = open.filter((name) => parts[name].tier === 'quick');
-  const rest = open.filter((name) => !quick.includes(name));
-  // The quick tier has started with the present PATH before the download changes it.
-  await Promise.all([runParts(quick), rest.length > 0 && useShippedNode()]);
-  const beside = rest.filter((name) => !parts[name].alone);
-  const commands = beside.filter((name) => parts[name].command).map((name) => [name]);
-  await Promise.all([...commands, beside.filter((name) => parts[name].paths)].map(runParts));
-  for (const name of rest) if (parts[name].alone) await runParts([name]);
-}
-
-async function useShippedNode() {
-  const build = pathToFileURL('dist/programs/tests/packaging/one-file/build.js');
-  const { releaseOfNode } = await import(build.href);
-  env.PATH = dirname(await releaseOfNode()) + delimiter + env.PATH;
-  await run(['node', '--print', '"Node " + process.versions.node']);
-}
-
-/** Runs one command, or projects in one vitest process. @param {string[]} names */
-async function runParts(names) {
-  if (names.length === 0) return;
-  const [{ command }, began, SEED] = [parts[names[0]], process.uptime(), seeds[names[0]]];
-  console.log(`\n${names.join(' ')}: SEED=${SEED}`);
+/** @param {import('./test/schedule.mjs').Job} names */
+function wordsOf(names) {
   // Only the quick tier goes through npm: a second build must not run beside the tests.
-  const isQuick = names.join() === partsOf('quick').join();
-  const vitest = isQuick ? ['npm', 'test'] : ['node', 'tools/test.mjs', ...names.map((name) => `--project=${name}`)];
-  const succeeded = await run(command ?? vitest, { SEED, TEST_RESULTS: command ? '' : dir });
-  const took = process.uptime() - began;
-  if (names.length === 1) seconds[names[0]] = Math.round(took);
-  /** @param {string} why */
-  const fail = (why) => names.forEach((name) => writeResult(dir, name, failure(`${name}: ${why}`)));
-  if (took >= 60 * minutesMax) fail(`stopped at the limit of ${minutesMax} minutes`);
-  else if (command && succeeded) writeResult(dir, names[0], { passed: 1, skipped: 0, failures: [] });
-  else if (command) fail('its command failed');
-  else if (!succeeded && names.every(hasPassed)) fail('vitest failed outside the tests');
+  if (names.join() === partsOf('quick').join()) return ['npm', 'test'];
+  const words = parts[names[0]].command ?? ['node', 'tools/test.mjs', ...names.map((name) => `--project=${name}`)];
+  return laneOf(names[0]) === 'computes' ? ['nice', '-n', '5', ...words] : words;
 }
 
-/** @param {string[]} command @param {NodeJS.ProcessEnv} [more] @returns {Promise<boolean>} */
-function run(command, more) {
+/** @param {string[]} names @param {string} why */
+function fail(names, why) {
+  for (const name of names) {
+    const result = resultOf(name);
+    result.failures.push(`${name}: ${why}`);
+    results.writeResult(dir, name, result);
+  }
+}
+
+async function pathWithShippedNode() {
+  const { releaseOfNode, nodeVersion } = await import(
+    pathToFileURL('dist/programs/tests/packaging/one-file/build.js').href
+  );
+  console.log(`Node ${nodeVersion}`);
+  return dirname(await releaseOfNode()) + delimiter + process.env.PATH;
+}
+
+/** @param {string[]} words @param {number} minutesMax @param {NodeJS.ProcessEnv} [env] @returns {Promise<boolean>} */
+function run(words, minutesMax, env) {
   // `timeout` signals the whole process group, in which vitest's workers then stop their servers.
-  const child = spawn('timeout', ['--kill-after=1m', `${minutesMax}m`, ...command], {
-    env: { ...env, ...more },
+  const child = spawn('timeout', ['--kill-after=1m', `${minutesMax}m`, ...words], {
+    env: { ...process.env, ...size, ...env },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   const stop = () => child.kill();

@@ -7,7 +7,7 @@ import { sized } from '../harness/tier.ts';
 import { until } from '../harness/wait.ts';
 import { Workload, endpointsOf } from '../harness/workload/workload.ts';
 
-const times = sized('HANDOVERS', { ci: 1, full: 10 });
+const times = sized('HANDOVERS', { ci: 1, full: 2, long: 10 });
 const idle = sized('HANDOVER_IDLE_CLIENTS', { ci: 6, full: 60 });
 
 async function handOver(ensemble: Ensemble): Promise<void> {

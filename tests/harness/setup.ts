@@ -7,6 +7,8 @@ import { afterAll, expect, vi } from 'vitest';
 import { seed } from './tier.ts';
 
 configureGlobal({ seed });
+// A test that runs `npm test` must not overwrite the results of this run.
+delete process.env.TEST_RESULTS;
 
 /** These tests describe the files of a Linux machine in memory, so they use its paths on Windows too. */
 const linuxFiles = [
@@ -20,7 +22,16 @@ if (mocksPaths) vi.doMock('node:path', () => ({ ...posix, default: posix }));
 const mocksModules = mocksPaths || readFileSync(file, 'utf8').includes('vi.mock(');
 if (mocksModules) vi.resetModules();
 
-afterAll(() => {
+/** Of this worker, and of the child processes that have ended. Linux counts it in hundredths of a second. */
+function cpuSeconds(): number {
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ');
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) / 100;
+}
+const cpuBefore = process.platform === 'linux' ? cpuSeconds() : undefined;
+
+// oxlint-disable-next-line no-empty-pattern -- vitest reads the names of fixtures from this pattern
+afterAll(({}, { meta }) => {
+  if (cpuBefore !== undefined) Object.assign(meta, { cpuSeconds: cpuSeconds() - cpuBefore });
   if (mocksPaths) vi.doUnmock('node:path');
   if (mocksModules) vi.resetModules();
   vi.useRealTimers();

@@ -2,18 +2,22 @@
 
 const { env } = process;
 
+/** Every variant of a test runs. That holds for all commands but `npm test` and plain `.ci/run`. */
 export const isFull = env.TIER === 'full';
+
+/** The runs that are too long for the release gate are added, as `.ci/run soak` and `platforms` do. */
+export const isLong = isFull && env.LONG === '1';
 
 /** The kind of server under test. `SERVER=apache` checks a test against the original. */
 export const kindUnderTest = env.SERVER ?? 'corral';
 
 export const seed = numberOf('SEED', 1);
 
-/** A size for each tier. The environment variable `name` overrides both. */
-export const sized = (name: string, sizes: { readonly ci: number; readonly full: number }): number =>
-  numberOf(name, isFull ? sizes.full : sizes.ci);
+/** A size for each tier. The environment variable `name` overrides all. */
+export const sized = (name: string, { ci, full, long = full }: { ci: number; full: number; long?: number }): number =>
+  numberOf(name, isLong ? long : isFull ? full : ci);
 
-/** All variants of a test in the full tier, and the first ones otherwise. */
+/** All variants of a test at full size, and the first ones otherwise. */
 export const sampled = <T>(variants: readonly T[], count = 1): T[] => variants.slice(0, isFull ? undefined : count);
 
 function numberOf(name: string, fallback: number): number {

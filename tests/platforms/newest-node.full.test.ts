@@ -7,7 +7,7 @@ import { run } from '../harness/process.ts';
 import { newestNode } from '../packaging/one-file/build.ts';
 
 test('a server, an ensemble, the network code and client threads work on Node 26', async () => {
-  const env = { PATH: `${dirname(await newestNode())}${delimiter}${process.env.PATH}`, TIER: 'ci', TEST_RESULTS: '' };
+  const env = { PATH: `${dirname(await newestNode())}${delimiter}${process.env.PATH}`, TIER: 'ci' };
   expect(await run('node', ['--version'], { env })).toMatch(/^v26\./);
   const tests = ['tests/smoke/', 'tests/integration/server/net', 'tests/integration/server/threads'];
   await run('node', ['tools/test.mjs', ...tests], { cwd: root, env });

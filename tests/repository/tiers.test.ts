@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { inputsOf } from '../../tools/test/inputs.mjs';
 import { asset, root } from '../harness/places.ts';
 import { shippedTimeouts } from '../harness/server.ts';
-import { partOf, parts, prefixes } from '../tiers.mjs';
+import { commands, partOf, parts, partsOf, prefixes } from '../tiers.mjs';
 
 const filesIn = (dir: string): string[] =>
   readdirSync(join(root, dir), { withFileTypes: true }).flatMap((entry) => {
@@ -20,6 +20,14 @@ test('every test file belongs to a part, and every prefix of a part has a test f
   const tests = files.filter((file) => file.includes('.test.'));
   expect(tests.filter((file) => !/\.test\.(ts|mjs)$/.test(file) || partOf(file) === undefined)).toEqual([]);
   expect(prefixes.filter(({ prefix }) => !tests.some((file) => file.startsWith(prefix)))).toEqual([]);
+});
+
+test('every test runs at its largest size in the release gate, in `platforms` or in the soak', () => {
+  const [release, ...longOnes] = ['release', 'platforms', 'soak'].map((name) => partsOf(...commands[name].tiers));
+  const omitted = files
+    .filter((file) => /^(?!tests\/repository).*\.test\./.test(file) && !longOnes.flat().includes(partOf(file)))
+    .filter((file) => !release.includes(partOf(file)) || /\bisLong\b|sized\(.*long:/.test(read(file)));
+  expect(omitted).toEqual([]);
 });
 
 test('a test that mocks a module loads its package as source, or the mock would have no effect', () => {

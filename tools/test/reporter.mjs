@@ -1,8 +1,8 @@
-// A vitest reporter that records each part as soon as its last file ends, and prints the closing line.
+// A vitest reporter that records the result and the time of each file as it ends, and prints the closing line.
 
-import { failure, summaryOf, writeResult } from './results.mjs';
+import { noResult, summaryOf, writeResult } from './results.mjs';
 
-/** @import { TestModule, TestSpecification } from 'vitest/node' */
+/** @import { TestCase, TestModule, TestSpecification } from 'vitest/node' */
 
 export default class PartReporter {
   /** @type {Map<string, import('./results.mjs').Result & { files: number }>} */
@@ -12,24 +12,34 @@ export default class PartReporter {
   onTestRunStart(files) {
     for (const { project } of files) {
       const count = (this.#parts.get(project.name)?.files ?? 0) + 1;
-      this.#parts.set(project.name, { passed: 0, skipped: 0, failures: [], files: count });
+      this.#parts.set(project.name, { ...noResult(), files: count });
     }
+  }
+
+  /** A failure is recorded at once, because the soak's time may be over before the file ends. @param {TestCase} test */
+  onTestCaseResult(test) {
+    const { state, errors } = test.result();
+    if (state !== 'failed') return;
+    this.#fail(test.module, test.fullName, errors[0]);
   }
 
   /** @param {TestModule} file */
   onTestModuleEnd(file) {
     const part = this.#parts.get(file.project.name);
     if (part === undefined) return;
-    /** @param {string} where @param {{ message: string }} [error] */
-    const fail = (where, error) =>
-      part.failures.push(`${file.relativeModuleId}: ${where}: ${error?.message.split('\n')[0]}`);
-    for (const suite of [file, ...file.children.allSuites()]) for (const error of suite.errors()) fail('set-up', error);
+    for (const suite of [file, ...file.children.allSuites()])
+      for (const error of suite.errors()) this.#fail(file, 'set-up', error);
     for (const test of file.children.allTests()) {
       const { state, errors } = test.result();
       if (state === 'passed' || state === 'skipped') part[state] += 1;
-      else fail(test.fullName, errors?.[0]);
+      else this.#fail(file, test.fullName, errors?.[0]);
     }
-    if (--part.files === 0) record(file.project.name, part);
+    const { setupDuration, collectDuration, duration } = file.diagnostic();
+    const { cpuSeconds } = /** @type {{ cpuSeconds?: number }} */ (file.meta());
+    const seconds = (setupDuration + collectDuration + duration) / 1000;
+    part.times.push({ name: file.relativeModuleId, seconds, cpuSeconds });
+    part.hasEnded = part.times.length === part.files;
+    record(file.project.name, part);
   }
 
   /** @param {readonly TestModule[]} files @param {readonly { message: string, VITEST_TEST_PATH?: string }[]} errors */
@@ -42,7 +52,17 @@ export default class PartReporter {
         record(name, part);
       }
     }
-    console.log(summaryOf(files.length === 0 ? [failure('no test file matches')] : [...this.#parts.values()]));
+    const noMatch = { ...noResult(), failures: ['no test file matches'] };
+    console.log(summaryOf(files.length === 0 ? [noMatch] : [...this.#parts.values()]));
+  }
+
+  /** @param {TestModule} file @param {string} where @param {{ message: string }} [error] */
+  #fail(file, where, error) {
+    const part = this.#parts.get(file.project.name);
+    const text = `${file.relativeModuleId}: ${where}: ${error?.message.split('\n')[0]}`;
+    if (part === undefined || part.failures.includes(text)) return;
+    part.failures.push(text);
+    record(file.project.name, part);
   }
 }
 

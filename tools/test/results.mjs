@@ -1,23 +1,59 @@
 // The result of each part of a run. The files let `.ci/run` add up several processes, and resume.
 
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** @typedef {{ passed: number, skipped: number, failures: string[] }} Result */
+/**
+ * @typedef {object} Time
+ * @property {string} name A test file, or a part that is a command.
+ * @property {number} seconds
+ * @property {number | undefined} [cpuSeconds]
+ *
+ * @typedef {object} Result
+ * @property {number} passed
+ * @property {number} skipped
+ * @property {string[]} failures
+ * @property {Time[]} times
+ * @property {boolean} hasEnded All files of the part have run.
+ */
 
-/** @param {string} text @returns {Result} */
-export const failure = (text) => ({ passed: 0, skipped: 0, failures: [text] });
+/** @returns {Result} */
+export const noResult = () => ({ passed: 0, skipped: 0, failures: [], times: [], hasEnded: false });
+
+/** @param {Result} result */
+export const hasPassed = (result) => result.hasEnded && result.failures.length === 0;
 
 /** @param {string} dir @param {string} part @param {Result} result */
 export function writeResult(dir, part, result) {
   mkdirSync(dir, { recursive: true });
-  writeFileSync(join(dir, part), JSON.stringify(result));
+  // A time limit may stop the writer at any moment.
+  writeFileSync(join(dir, `${part}.tmp`), JSON.stringify(result));
+  renameSync(join(dir, `${part}.tmp`), join(dir, part));
 }
 
 /** @param {string} dir @param {string} part @returns {Result} */
 export function readResult(dir, part) {
   const file = join(dir, part);
-  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : failure(`${part}: did not run to its end`);
+  return { ...noResult(), ...(existsSync(file) && JSON.parse(readFileSync(file, 'utf8'))) };
+}
+
+export const timesHeader = 'elapsed s    CPU s';
+
+/** The columns below `timesHeader`, for the sum of these times. @param {Time[]} times */
+export function columnsOf(times) {
+  /** @param {'seconds' | 'cpuSeconds'} key */
+  const column = (key) => {
+    const known = times.flatMap((time) => time[key] ?? []);
+    return known.length === 0 ? '-' : known.reduce((sum, value) => sum + value).toFixed(0);
+  };
+  return column('seconds').padStart(9) + column('cpuSeconds').padStart(9);
+}
+
+/** @param {Result[]} results */
+export function slowestOf(results) {
+  const times = results.flatMap((result) => result.times).sort((a, b) => b.seconds - a.seconds);
+  const rows = times.slice(0, 20).map((time) => `${columnsOf([time])}  ${time.name}`);
+  return [`${timesHeader}  slowest files`, ...rows].join('\n');
 }
 
 /** The failures, and the closing line. @param {Result[]} results */

@@ -6,17 +6,16 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { asset } from '../../harness/places.ts';
 import { Random } from '../../harness/random.ts';
-import { isFull, sampled, seed, sized } from '../../harness/tier.ts';
+import { isFull, isLong, sampled, seed, sized } from '../../harness/tier.ts';
 import { apacheVerdicts, compare } from './compare.ts';
 import { drawn, written } from './generate.ts';
 import { Installation } from './installation.ts';
 import { refusals, sample, variations } from './variations.ts';
 
 const random = new Random(isFull ? seed : 1);
-const mixtures = Array.from({ length: sized('CONFIGURATIONS', { ci: 0, full: 100 }) }, () => drawn(random));
-const configurations = [...sampled(sample, 2), ...(isFull ? variations : []), ...mixtures].map((one) =>
-  written(one, random),
-);
+const mixtures = Array.from({ length: sized('CONFIGURATIONS', { ci: 0, full: 0, long: 100 }) }, () => drawn(random));
+const singles = variations.filter((_, at) => isLong || (isFull && at % 3 === 0));
+const configurations = [...sampled(sample, 2), ...singles, ...mixtures].map((one) => written(one, random));
 const files = mkdtempSync(join(tmpdir(), 'corral-stores-'));
 
 beforeAll(async () => {

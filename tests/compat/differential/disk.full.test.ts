@@ -7,7 +7,7 @@ import { Campaign } from './campaign.ts';
 import { otherKind, startAlone } from './targets.ts';
 
 test('each kind of server reads what the other has written', async () => {
-  const campaign = new Campaign(seed + 1, sized('SEQUENCES', { ci: 0, full: 480 }));
+  const campaign = new Campaign(seed + 1, sized('SEQUENCES', { ci: 0, full: 120, long: 480 }));
   let [apache, corral] = await Promise.all(['apache', 'corral'].map(startAlone));
   while (!campaign.isDone) {
     await campaign.play(apache, [corral], 150);

@@ -7,7 +7,7 @@ import { Campaign } from './campaign.ts';
 import { forApacheLeaders } from './foreign-leader.ts';
 import { newestApache, startAlone, startMixed } from './targets.ts';
 
-const count = sized('SEQUENCES', { ci: 0, full: 240 });
+const count = sized('SEQUENCES', { ci: 0, full: 60, long: 240 });
 
 describe.each([
   [newestApache, seed + 2],

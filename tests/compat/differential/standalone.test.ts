@@ -6,6 +6,6 @@ import { Campaign } from './campaign.ts';
 import { startAlone } from './targets.ts';
 
 test.each(isFull ? ['apache', 'apache396'] : ['apache'])('a standalone server responds like %s', async (peer) => {
-  const campaign = new Campaign(seed, sized('SEQUENCES', { ci: 60, full: 960 }));
+  const campaign = new Campaign(seed, sized('SEQUENCES', { ci: 60, full: 240, long: 960 }));
   await campaign.play(await startAlone(peer), [await startAlone('corral')]);
 });

@@ -2,7 +2,7 @@
 // server. A `text` block directly after one is its expected output. Ports 2181 and 8080 are replaced by the server's,
 // 2281 and 8443 by free ones. The `sh continued` blocks of the security page run after the production page.
 //
-// A reader must be able to repeat a program, and the commands of a page. The full tier repeats all of them. The others
+// A reader must be able to repeat a program, and the commands of a page. The release gate repeats all of them. The others
 // repeat only those that change the number of nodes, which is the usual reason for a second run to fail.
 
 import { spawn } from 'node:child_process';

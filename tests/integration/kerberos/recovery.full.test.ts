@@ -7,6 +7,7 @@ import { kerberos } from '@corral/client/kerberos';
 import { expect, test } from 'vitest';
 import { startServer } from '../../harness/fixtures.ts';
 import { helperOf } from '../../harness/kdc.ts';
+import { isLong } from '../../harness/tier.ts';
 import { until } from '../../harness/wait.ts';
 import { fileWith, started } from '../server/security/fixtures.ts';
 import { connectOnce, logIn, saslIdOf, startKdc, startSite } from './fixtures.ts';
@@ -56,7 +57,7 @@ test.each(['SIGKILL', 'SIGSTOP'])('a server replaces its helper after %s, and en
   await until(() => rss() === 0);
 });
 
-test('40,000 logins leak no memory', async () => {
+test.runIf(isLong)('40,000 logins leak no memory', async () => {
   const kdc = await startKdc();
   const server = await startServer({ settings: kdc.jaas({ Server: await kdc.add('zookeeper/localhost') }) });
   const sasl = kerberos(await kdc.add('alice'));

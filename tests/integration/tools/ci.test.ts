@@ -19,7 +19,7 @@ function checkout() {
   write('package.json', '{ "type": "module" }');
   write('dist/programs/tests/packaging/one-file/build.js', "export const releaseOfNode = () => 'shipped/node';");
   write('bin/npm', '#!/bin/sh\neval "$NPM"');
-  const pass = `echo '{"passed":1,"skipped":0,"failures":[]}' >"$TEST_RESULTS/$part"`;
+  const pass = `echo '{"passed":1,"hasEnded":true}' >"$TEST_RESULTS/$part"`;
   write('shipped/node', `#!/bin/sh\n[ "$TEST_RESULTS" ] || exit\npart=\${2#*=}\neval "$BEFORE"\n${pass}`);
   const ci = (args: string, env = {}) => {
     const { status, stdout } = spawnSync(process.execPath, [asset('tools/ci.mjs'), ...args.split(' ')], {
@@ -53,12 +53,30 @@ test('--resume repeats only the parts that failed or changed, with their seed', 
   expect(resume({ KILLS: '0' }).ran).toBe('faults');
   expect(resume().ran).toBe('faults');
   write('packages/core/src/a.ts', 'edited');
-  expect(resume().ran).toBe('fuzz faults');
+  expect(resume().ran).toBe('faults fuzz');
 });
 
 test('stops a part that hangs, and runs the next', () => {
-  const env = { BEFORE: '[ $part != fuzz ] || sleep 9999', PART_MINUTES: '0.1' };
+  const env = { BEFORE: '[ $part != faults ] || sleep 9999', PART_MINUTES: '0.1' };
   const { end, stdout } = checkout().ci('full fuzz faults', env);
-  expect(stdout).toContain('FAILED fuzz: stopped at the limit');
+  expect(stdout).toContain('FAILED faults: stopped at the limit');
   expect(end).toBe('1: 1 passed, 1 failed');
+});
+
+test('tests that compute run beside those that wait, and tests of real time after both', () => {
+  const meet = 'touch $part; until [ -e faults -a -e simulation ]; do sleep 0.1; done; sleep 0.2; touch $part.end';
+  const BEFORE = `if [ $part = timing ]; then [ -e faults.end -a -e simulation.end ] || exit; else ${meet}; fi`;
+  const { end } = checkout().ci('release --exact faults simulation timing', { BEFORE, PART_MINUTES: '1' });
+  expect(end).toBe('0: 3 passed, 0 failed');
+});
+
+test('a soak draws seeds until a round fails, and does not pass without a test', () => {
+  const { ci } = checkout();
+  const { end, stdout } = ci('soak fuzz --minutes 5', { BEFORE: 'mkdir first || mkdir second || exit' });
+  expect(end).toBe('1: 2 passed, 1 failed');
+  expect(new Set(stdout.match(/SEED=\d+/g)).size).toBe(3);
+  const hung = ci('soak fuzz --minutes 0.02', { BEFORE: 'sleep 9999' });
+  expect(hung.stdout).toContain('fuzz: unfinished');
+  expect(hung.end).toBe('1: 0 passed, 1 failed');
+  expect(ci('release --minutes 5').end).toBe('2: ');
 });

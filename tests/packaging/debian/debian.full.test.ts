@@ -9,8 +9,9 @@ import { aptInstall } from '../../harness/install.ts';
 import { Kdc } from '../../harness/kdc.ts';
 import { asset } from '../../harness/places.ts';
 import { run, start, stop } from '../../harness/process.ts';
+import { isLong } from '../../harness/tier.ts';
 import { eventually } from '../../harness/wait.ts';
-import { debianRoot, executable, isLong, removeScratch, scratch, sha256 } from '../one-file/build.ts';
+import { debianRoot, executable, removeScratch, scratch, sha256 } from '../one-file/build.ts';
 
 /** Runs a line of shell in the system, and rejects if it fails. */
 type Shell = (line: string) => Promise<string>;

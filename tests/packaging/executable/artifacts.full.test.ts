@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { asset, corral } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';
+import { isLong } from '../../harness/tier.ts';
 import { helm } from '../chart/helm.ts';
-import { isLong, removeScratch, scratch, sha256, version } from '../one-file/build.ts';
+import { removeScratch, scratch, sha256, version } from '../one-file/build.ts';
 
 const out = scratch();
 const read = (name: string): string => readFileSync(join(out, name), 'utf8');

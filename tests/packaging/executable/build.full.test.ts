@@ -5,15 +5,8 @@ import { afterAll, expect, test } from 'vitest';
 import { aptInstall } from '../../harness/install.ts';
 import { root } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';
-import {
-  buildExecutable,
-  executable,
-  isLong,
-  releaseOfNode,
-  removeScratch,
-  scratch,
-  version,
-} from '../one-file/build.ts';
+import { isLong } from '../../harness/tier.ts';
+import { buildExecutable, executable, releaseOfNode, removeScratch, scratch, version } from '../one-file/build.ts';
 
 const directory = scratch();
 afterAll(removeScratch);

@@ -6,8 +6,9 @@ import { createAuthority, issue, keyStoreOf } from '@corral/server/authority';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { Kdc } from '../../harness/kdc.ts';
 import { run } from '../../harness/process.ts';
+import { isLong } from '../../harness/tier.ts';
 import { eventually } from '../../harness/wait.ts';
-import { executable, isLong, removeScratch, sha256 } from '../one-file/build.ts';
+import { executable, removeScratch, sha256 } from '../one-file/build.ts';
 import { engineOfImage } from './buildah.ts';
 import type { Container, Engine } from './container.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test, vi } from 'vitest';
 import { step } from '../../harness/fixtures.ts';
 import { freePort } from '../../harness/ports.ts';
-import { isLong } from '../one-file/build.ts';
+import { isLong } from '../../harness/tier.ts';
 import { expectCorral } from './commands.ts';
 import { prepareMove } from './move.ts';
 import type { Move } from './move.ts';

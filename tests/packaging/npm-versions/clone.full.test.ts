@@ -31,7 +31,8 @@ describe.each(npmVersions)('npm %i', (npmVersion) => {
     await expectKerberosLogin(user.path('node/bin/corral'));
   });
 
-  test('passes npm test', async () => {
-    expect(await user.run('corral', 'npm test')).toMatch(/Test Files +\d+ passed/);
+  // The version of npm affects the installation and the build, but no unit test.
+  test('passes the smoke test', async () => {
+    expect(await user.run('corral', 'npm test -- tests/smoke/')).toMatch(/Test Files +\d+ passed/);
   });
 });

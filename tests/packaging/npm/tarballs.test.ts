@@ -21,7 +21,7 @@ const belongs =
 const [tarball, project] = [packed(), emptyProject()];
 
 test('the command serves the console and Kerberos, and the libraries take a lock', async () => {
-  // The locked versions are in npm's cache, and the same in every run. The full tier takes the newest, as a user does.
+  // The locked versions are in npm's cache, and the same in every run. The release gate takes the newest, as a user does.
   if (!isFull) lockDependencies(project);
   await npm(project, 'install', ...packages.map(tarball));
   // Among commands with different files, npx takes the one named like the package: hence the alias `cli`.

@@ -27,8 +27,6 @@ const nodes = {
 } as const;
 export type Platform = keyof typeof nodes;
 
-/** LONG=1 adds the checks that run only before a release. */
-export const isLong = process.env.LONG === '1';
 export const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 export const sha256 = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
 

@@ -22,7 +22,7 @@ async function workerOf(name: string): Promise<SeedWorker> {
 }
 
 const mutants = mutantNames().map(describeMutant);
-/** Outside the full tier, these show that the checkers of commits and bounds can fail. */
+/** In plain `.ci/run`, these show that the checkers of commits and bounds can fail. */
 const sample = ['early-ack', 'init-limit-times-five'].map(describeMutant);
 
 test.each(mutants)('$name is described, and its patch applies', (mutant) => {

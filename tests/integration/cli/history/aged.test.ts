@@ -18,7 +18,7 @@ function isIn(range: string, { session, zxid }: Delete): boolean {
 }
 
 const accidents = ['clean', 'interrupted', 'failed', 'paused', 'writing', 'shared', 'by the consumer'] as const;
-const seeds = Array.from({ length: sized('ACCIDENTS', { ci: 7, full: 210 }) }, (_, at) => seed + at);
+const seeds = Array.from({ length: sized('ACCIDENTS', { ci: 7, full: 28, long: 210 }) }, (_, at) => seed + at);
 
 it.each(seeds)('only named deletes are reverted, and the printed commands complete the tree (seed %i)', async (own) => {
   const [random, accident, skip] = [new Random(own), accidents[own % accidents.length], stoppedClock()];

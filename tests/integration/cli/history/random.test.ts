@@ -12,7 +12,7 @@ import { apiServer } from '../../server/api/http.ts';
 import { HistoryModel, rowText } from './model.ts';
 
 /** The aged histories meet their boundary at different points, from the first backup to the last. */
-const variants = Array.from({ length: sized('HISTORIES', { ci: 2, full: 15 }) }, (_, at) => {
+const variants = Array.from({ length: sized('HISTORIES', { ci: 2, full: 5, long: 15 }) }, (_, at) => {
   const all = ages(30 + new Random(seed + at).below(130));
   return { own: seed + at, ...all[at % all.length] };
 });

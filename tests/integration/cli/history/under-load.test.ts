@@ -62,7 +62,7 @@ async function deleteUnderLoad(app: Application, random: Random): Promise<void> 
   }
 }
 
-const seeds = Array.from({ length: sized('RESTORES', { ci: 1, full: 100 }) }, (_, at) => seed + at);
+const seeds = Array.from({ length: sized('RESTORES', { ci: 1, full: 5, long: 100 }) }, (_, at) => seed + at);
 
 it.each(seeds)('nothing is lost, revived or numbered twice (seed %i)', async (own) => {
   const random = new Random(own);

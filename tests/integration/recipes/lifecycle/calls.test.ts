@@ -6,21 +6,21 @@ import { connect } from '@corral/client';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { closeAfterSuite, noAdmin } from '../../../compat/suite.ts';
 import { Server } from '../../../harness/server.ts';
-import { isFull, kindUnderTest, sized } from '../../../harness/tier.ts';
+import { isFull, isLong, kindUnderTest, sized } from '../../../harness/tier.ts';
 import { eventually } from '../../../harness/wait.ts';
 import { callOnce, subjects } from './subjects.ts';
 
-const calls = sized('CALLS', { ci: 12, full: 20_000 });
+const calls = sized('CALLS', { ci: 12, full: 12, long: 20_000 });
 /** Callers of one session, each below its own path. */
-const callers = isFull ? 50 : 1;
+const callers = isLong ? 50 : 1;
 const nodesPerCallerMax = 10;
-/** At full size, that is 100 bytes per measured call. */
+/** In the soak, that is 100 bytes per measured call. */
 const heapGrowthMax = 1_500_000;
 
 function heapUsed(): number {
   setFlagsFromString('--expose-gc');
   // A few calls cannot show a leak, so they do not pay for a collection.
-  if (isFull) (runInNewContext('gc') as () => void)();
+  if (isLong) (runInNewContext('gc') as () => void)();
   return process.memoryUsage().heapUsed;
 }
 
@@ -56,6 +56,6 @@ describe.each(isFull ? ['corral', 'apache'] : [kindUnderTest])('on %s', (kind) =
     await eventually(async () => expect([await count('ephemerals'), await count('watch')]).toEqual([receipts, 0]), {
       timeoutMs: 30_000,
     });
-    if (isFull) expect(heapUsed() - heaps[0]).toBeLessThan(heapGrowthMax);
+    if (isLong) expect(heapUsed() - heaps[0]).toBeLessThan(heapGrowthMax);
   });
 });
