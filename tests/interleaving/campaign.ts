@@ -9,6 +9,8 @@ import type { Explored } from './run/explore.ts';
 
 export interface Task {
   readonly scenario: string;
+  /** Only this race of the scenario is played, without events. */
+  readonly race?: string | undefined;
   readonly seed: number;
 }
 
@@ -47,5 +49,5 @@ export class Explorer implements AsyncDisposable {
   }
 }
 
-export const replayCommand = ({ scenario, seed }: Task): string =>
-  `npm run interleave -- --scenario ${scenario} --seed ${seed} --trace`;
+export const replayCommand = ({ scenario, race, seed }: Task): string =>
+  `npm run interleave -- --scenario ${scenario}${race === undefined ? '' : ` --race "${race}"`} --seed ${seed} --trace`;

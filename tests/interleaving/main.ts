@@ -3,6 +3,7 @@
 //   --runs 3000       size of the campaign
 //   --seed N          first seed; a fresh one by default
 //   --scenario NAME   only this scenario, or a group such as `queue`; can be repeated
+//   --race TITLE      only this race, without events
 //   --jobs 1          threads
 //   --mutant FILE     with the defect of this patch; stops at the first failure
 //   --trace           plays only the first seed, and prints the run that fails, or else the last one
@@ -17,12 +18,15 @@ import { scenarios } from './scenarios/all.ts';
 const all = Object.keys(scenarios);
 const named = (wanted: string): string[] => all.filter((name) => name === wanted || name.startsWith(`${wanted}.`));
 
+const hasRace = (name: string, race?: string): boolean => race === undefined || race in (scenarios[name].races ?? {});
+
 const values = readOptions(
   import.meta.url,
   {
     runs: { type: 'string', default: '3000' },
     seed: { type: 'string', default: `${randomInt(1e9)}` },
     scenario: { type: 'string', multiple: true, default: all },
+    race: { type: 'string' },
     jobs: { type: 'string', default: '1' },
     mutant: { type: 'string' },
     trace: { type: 'boolean', default: false },
@@ -30,6 +34,8 @@ const values = readOptions(
   (given) => {
     const unknown = given.scenario.find((wanted) => named(wanted).length === 0);
     if (unknown !== undefined) throw new Error(`--scenario ${unknown}: expected one of ${all.join(', ')}`);
+    if (!given.scenario.flatMap(named).some((name) => hasRace(name, given.race)))
+      throw new Error(`--race ${given.race}: these scenarios have no such race`);
     if (Number(given.runs) < 1 || Number(given.jobs) < 1) throw new Error('--runs and --jobs must be at least 1');
   },
 );
@@ -49,7 +55,7 @@ function* tasks(): Generator<Task, void> {
   for (let seed = Number(values.seed); ; seed++) {
     for (const scenario of values.scenario.flatMap(named)) {
       if (values.mutant !== undefined && failures > 0) return;
-      yield { scenario, seed };
+      if (hasRace(scenario, values.race)) yield { scenario, race: values.race, seed };
     }
     if (values.trace || runs >= Number(values.runs)) return;
   }

@@ -1,6 +1,8 @@
-// The scenarios find the faults that the libraries once had. No seed is recorded, because any new await would shift it.
+// The scenarios find the faults that the libraries once had. A header's seed only saves the search, because any new
+// await may shift it.
 
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { root } from '../harness/places.ts';
 import { sampled } from '../harness/tier.ts';
@@ -16,12 +18,14 @@ test.each(mutants)('the patch $name applies', ({ name }) => {
   execFileSync('git', ['apply', '--check', patchOf(name, patches)], { cwd: root, stdio: 'pipe' });
 });
 
-test.for(sampled(mutants))('$name breaks $rule', async ({ name, scenario, rule }, { annotate }) => {
+test.for(sampled(mutants))('$name breaks $rule', async ({ name, scenario, seed: recorded, rule }, { annotate }) => {
+  const race = /^Race: (.*)/m.exec(readFileSync(patchOf(name, patches), 'utf8'))?.[1];
   await using mutant = new Explorer(name);
-  let seed = 1;
-  while ((await mutant.explore({ scenario, seed })).broken !== rule) {
-    expect(++seed, `seeds of ${scenario} that were tried`).toBeLessThanOrEqual(seedsMax);
+  const first = Number.isNaN(recorded) ? 1 : recorded;
+  let seed = first;
+  while ((await mutant.explore({ scenario, race, seed })).broken !== rule) {
+    expect(++seed - first, `seeds of ${scenario} that were tried`).toBeLessThan(seedsMax);
   }
-  await annotate(`found by seed ${seed}`);
-  expect((await intact.explore({ scenario, seed })).broken).toBeUndefined();
+  if (seed !== first) await annotate(`the header of ${name} should have "Seed: ${seed}"`);
+  expect((await intact.explore({ scenario, race, seed })).broken).toBeUndefined();
 });

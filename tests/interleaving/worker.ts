@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { parentPort } from 'node:worker_threads';
 import type { Task } from './campaign.ts';
-import { explore } from './run/explore.ts';
+import { explore, exploreRace } from './run/explore.ts';
 
 // Warnings go to the trace, and capturing stacks would slow the runs down.
 process.removeAllListeners('warning');
@@ -23,6 +23,7 @@ Array.fromAsync ??= async <T>(values: AsyncIterable<T>, map = (value: T, _index:
   return all;
 };
 
-parentPort!.on('message', ({ scenario, seed }: Task) => {
-  void explore(scenario, seed).then((explored) => parentPort!.postMessage(explored));
+parentPort!.on('message', ({ scenario, race, seed }: Task) => {
+  const exploring = race === undefined ? explore(scenario, seed) : exploreRace(scenario, race, seed);
+  void exploring.then((explored) => parentPort!.postMessage(explored));
 });

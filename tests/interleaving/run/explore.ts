@@ -7,6 +7,7 @@ import type { EventKind } from './actor.ts';
 import { events } from './events.ts';
 import { play } from './play.ts';
 import type { PlannedEvent, Played } from './play.ts';
+import { Variants } from './variants.ts';
 
 export interface Explored {
   readonly runs: number;
@@ -19,6 +20,7 @@ export interface Explored {
 
 const plansPerSeed = 3;
 const eventsMax = 3;
+const variantsMax = 200;
 /** A lost response comes up more often, because it starts the longest recoveries. */
 const standaloneKinds = [
   ...Object.keys(events).filter((kind) => kind !== 'read-only'),
@@ -38,8 +40,21 @@ const kindsInFlight: readonly EventKind[] = [
   ...Array<EventKind>(3).fill('deleted path'),
 ];
 
+const randomOf = (text: string): Random => new Random(createHash('sha256').update(text).digest().readUInt32BE());
+
+/** Plays one race without events, until each of its variants has come up. */
+export async function exploreRace(scenario: string, race: string, seed: number): Promise<Explored> {
+  const random = randomOf(`${scenario} ${race} ${seed}`);
+  const variants = new Variants(race);
+  for (let runs = 1; runs <= variantsMax; runs++) {
+    const { broken, trace } = await play(scenario, random.below(2 ** 32), [], variants);
+    if (broken !== undefined || variants.areAllPlayed) return { runs, broken, events: [], trace };
+  }
+  return { runs: variantsMax, broken: 'every variant comes up', events: [], trace: [] };
+}
+
 export async function explore(scenario: string, seed: number): Promise<Explored> {
-  const random = new Random(createHash('sha256').update(`${scenario} ${seed}`).digest().readUInt32BE());
+  const random = randomOf(`${scenario} ${seed}`);
   const runSeed = random.below(2 ** 32);
   const undisturbed = await play(scenario, runSeed, []);
   let runs = 1;

@@ -7,6 +7,7 @@ import type { EventKind } from './actor.ts';
 import { events, sharedEvents } from './events.ts';
 import type { SentRequest } from './record.ts';
 import { Run, patienceMs } from './run.ts';
+import type { Variants } from './variants.ts';
 
 export interface PlannedEvent {
   /** It lands when this many awaits have ended, in any code of the thread. */
@@ -28,8 +29,15 @@ const requestsMax = 3000;
 const awaitsMax = 1_000_000;
 
 /** Needs a thread of its own: a foreign promise would shift the count of awaits. */
-export async function play(scenario: string, seed: number, plan: readonly PlannedEvent[]): Promise<Played> {
-  const run = await Run.start(scenario, seed, scenarios[scenario].setUp);
+export async function play(
+  scenario: string,
+  seed: number,
+  plan: readonly PlannedEvent[],
+  variants?: Variants,
+): Promise<Played> {
+  const { setUp, races } = scenarios[scenario];
+  const run = await Run.start(scenario, seed, setUp, variants && races?.[variants.race].needs);
+  run.variants = variants;
   const { record } = run;
   const stops = [traceRequests(run), traceProcess(run), landEvents(run, plan)];
   if (plan.some(({ kind }) => kind === 'restored backup')) stops.push(run.backups.follow());
@@ -62,6 +70,7 @@ function landEvents(run: Run, plan: readonly PlannedEvent[]): () => void {
     const actor = run.actors[index];
     const isShared = sharedEvents.includes(kind);
     if (isShared && !run.isServing) return;
+    run.hasHadEvent = true;
     record.log(isShared ? `EVENT: ${kind}` : `EVENT for ${actor.name}: ${kind}`);
     for (const each of isShared ? run.actors : [actor]) each.meet(kind);
     run.recoveries.push(Promise.resolve(events[kind](run, actor)));
@@ -110,7 +119,7 @@ async function checkLeftovers(run: Run): Promise<void> {
   await run.calm();
   await run.eventually(
     // A queue's producer keeps its receipt for the whole session.
-    () => run.nodes('/').every(({ path, ephemeralOwner }) => !ephemeralOwner || path.startsWith('/r/producers/')),
+    () => run.nodes('/').every(({ path, ephemeralOwner }) => !ephemeralOwner || /^\/(r|race)\/producers\//.test(path)),
     'no ephemeral node is left',
   );
   await run.eventually(() => run.servers.watchers().length === 0, 'no watch is left at the server');

@@ -13,8 +13,10 @@ import type { Age } from './age.ts';
 import { ProcessClock, SeededClock, startAt } from './clock.ts';
 import { Network } from './network.ts';
 import { Backups } from './operator/backups.ts';
+import type { Races } from './race.ts';
 import { RunRecord } from './record.ts';
 import { setSizes } from './sizes.ts';
+import type { Variants } from './variants.ts';
 
 /** Options of the actors' clients, and settings of the servers. */
 interface SetUp {
@@ -22,9 +24,13 @@ interface SetUp {
   readonly config?: ServerOptions['config'];
 }
 
+/** What only some seeds have. The clients of such an ensemble allow read-only mode. */
+export type Need = 'ensemble' | 'small limits';
+
 export interface Scenario {
   (run: Run): Promise<void>;
   readonly setUp?: (random: Random, isSmall: boolean) => SetUp;
+  readonly races?: Races;
 }
 export type Scenarios = Readonly<Record<string, Scenario>>;
 
@@ -95,7 +101,12 @@ export class Run {
   hasAllData = true;
   /** Grows when the servers are wiped, and zxids start again. */
   history = 0;
+  /** True once a random event has landed. */
+  hasHadEvent = false;
   hasHadAftermath = false;
+  /** Defined if the run plays only a named race. */
+  variants: Variants | undefined;
+  #picks = 0;
   readonly #historyOfSession = new Map<bigint | undefined, number>();
 
   private constructor({ servers, clock, age, isSmall, newDisk, clientOptions }: Start) {
@@ -115,12 +126,12 @@ export class Run {
     this.operator = this.newOperator();
   }
 
-  static async start(scenario: string, seed: number, setUp: Scenario['setUp']): Promise<Run> {
+  static async start(scenario: string, seed: number, setUp: Scenario['setUp'], need?: Need): Promise<Run> {
     const clock = new SeededClock(new Random(seed));
-    const isEnsemble = clock.random() < ensembleShare;
+    const isEnsemble = clock.random() < ensembleShare || need === 'ensemble';
     const start = isEnsemble ? startEnsembleOn : startServerOn;
     const random = new Random(seed ^ 0x5bd1e995);
-    const isSmall = random.chance(smallShare);
+    const isSmall = random.chance(smallShare) || need === 'small limits';
     setSizes(isSmall);
     const age = random.chance(agedShare) ? drawAge(scenario, random, isEnsemble) : undefined;
     const newDisk = { ...age?.files };
@@ -133,6 +144,7 @@ export class Run {
       ...own?.config,
     };
     const clientOptions = { readOnly: random.pick(['allow', 'allow', 'allow', 'refuse'] as const), ...own?.client };
+    if (need === 'ensemble') clientOptions.readOnly = 'allow';
     const servers = await start({ ...platform, initialFiles: newDisk }, { clock, config, leaks: 'ignore' });
     return new Run({ servers, clock, age, isSmall, newDisk, clientOptions });
   }
@@ -163,7 +175,8 @@ export class Run {
   }
 
   pick<const T extends readonly unknown[]>(...choices: T): T[number] {
-    return choices[Math.floor(this.clock.random() * choices.length)];
+    const drawn = Math.floor(this.clock.random() * choices.length);
+    return choices[this.variants?.choose(this.#picks++, choices.length, drawn) ?? drawn];
   }
 
   had(...kinds: readonly EventKind[]): boolean {
@@ -220,7 +233,7 @@ export class Run {
    * Ends the events, and calls `use` for each process that has not closed its client, and then for a new one. These
    * actors have met no event, so nothing excuses an error.
    */
-  async aftermath(use: (actor: Actor) => Promise<unknown>): Promise<void> {
+  async aftermath(use?: (actor: Actor) => Promise<unknown>): Promise<void> {
     this.hasHadAftermath = true;
     await this.calm();
     await this.eventually(() => this.#hasOnlyLiveSessions(), 'every client has one writable session again');
@@ -235,7 +248,7 @@ export class Run {
       const cancel = this.clock.after(aftermathMsMax, () => this.check(false, rule));
       // Without an offline queue, a call would fail.
       if (actor.zk.state === 'connecting') await actor.zk.connect();
-      await use(actor);
+      await use?.(actor);
       cancel();
     }
   }

@@ -1,27 +1,48 @@
 // All scenarios. A name begins with the export that it tests, and its nodes are at or below /r.
 
-import type { Scenarios } from '../run/run.ts';
-import { barriers } from './barriers.ts';
-import { caches } from './caches.ts';
+import type { Races } from '../run/race.ts';
+import type { Scenario, Scenarios } from '../run/run.ts';
+import { afterEvents, needing } from '../run/staging.ts';
+import { barrierRaces, doubleBarrierRaces } from './barriers/races.ts';
+import { barriers } from './barriers/scenarios.ts';
+import { cacheRaces } from './caches/races.ts';
+import { caches } from './caches/scenarios.ts';
 import { client } from './client/all.ts';
-import { configs } from './configs.ts';
-import { counters } from './counters.ts';
-import { discovery } from './discovery.ts';
-import { elections } from './elections.ts';
-import { locks } from './locks.ts';
-import { membership } from './membership.ts';
-import { queues } from './queues/index.ts';
-import { withRaces } from './races/all.ts';
-import { withScopeTrials } from './scopes.ts';
-import { nodeRaces } from './views/node-races.ts';
-import { viewRaces } from './views/view-races.ts';
-import { migrations } from './work/migrations.ts';
-import { onceScenarios } from './work/once.ts';
-import { partitionScenarios } from './work/partitions.ts';
+import { configRaces, configSetRaces } from './configs/races.ts';
+import { configs } from './configs/scenarios.ts';
+import { counterRaces, idRaces, limiterRaces } from './counters/races.ts';
+import { counters } from './counters/scenarios.ts';
+import { groupRaces, serviceRaces } from './discovery/races.ts';
+import { discovery } from './discovery/scenarios.ts';
+import { electionRaces } from './elections/races.ts';
+import { elections } from './elections/scenarios.ts';
+import { leaseRaces } from './leases/races.ts';
+import { leases } from './leases/scenarios.ts';
+import { lockRaces, rwLockRaces } from './locks/races.ts';
+import { locks } from './locks/scenarios.ts';
+import { nodeRaces, ttlNodeRaces } from './membership/races.ts';
+import { membership } from './membership/scenarios.ts';
+import { migrationRaces } from './migrations/races.ts';
+import { migrations } from './migrations/scenarios.ts';
+import { onceRaces } from './once/races.ts';
+import { onceScenarios } from './once/scenarios.ts';
+import { partitionRaces } from './partitions/races.ts';
+import { partitionScenarios } from './partitions/scenarios.ts';
+import { queues } from './queues/all.ts';
+import { queueRaces } from './queues/races.ts';
+import { semaphoreRaces } from './semaphores/races.ts';
+import { semaphores } from './semaphores/scenarios.ts';
+import { callsAfter } from './shared/calls.ts';
+import { interrupting } from './shared/interruptions.ts';
+import { readOnlyRacesAfter } from './shared/read-only.ts';
+import { scopeRacesAfter } from './shared/scopes.ts';
+import { viewRaces } from './shared/views.ts';
 
 const plain: Scenarios = {
   ...client,
   ...locks,
+  ...semaphores,
+  ...leases,
   ...elections,
   ...barriers,
   ...counters,
@@ -33,8 +54,44 @@ const plain: Scenarios = {
   ...caches,
   ...discovery,
   ...membership,
-  ...viewRaces,
-  ...nodeRaces,
+  'treeCache.races': viewRaces(cacheRaces),
+  'openConfig.races': viewRaces(configRaces),
+  'openConfigSet.races': viewRaces(configSetRaces),
+  'services.races': viewRaces(serviceRaces),
+  'group.races': viewRaces(groupRaces),
+  'persistentNode.races': viewRaces(nodeRaces),
+  'persistentTtlNode.races': viewRaces(ttlNodeRaces),
 };
 
-export const scenarios: Scenarios = withRaces(withScopeTrials(plain));
+/** The races that tolerate no event, by the scenarios that they follow. */
+const racesAfter: Readonly<Record<string, Races>> = {
+  'lock.run': lockRaces,
+  'rwLock.run': rwLockRaces,
+  'semaphore.resize': semaphoreRaces,
+  'lease.term': leaseRaces,
+  'election.run': electionRaces,
+  'queue.cancel': queueRaces,
+  'queue.stop': queueRaces,
+  'queue.delays': queueRaces,
+  barrier: barrierRaces,
+  ids: idRaces,
+  doubleBarrier: doubleBarrierRaces,
+  counter: counterRaces,
+  rateLimiter: limiterRaces,
+  once: onceRaces,
+  migrate: migrationRaces,
+  'partitions.run': partitionRaces,
+  'partitions.assignments': partitionRaces,
+};
+
+function withRaces(name: string): Scenario {
+  const races = {
+    ...racesAfter[name],
+    ...needing('ensemble', readOnlyRacesAfter[name] ?? {}),
+    ...interrupting(callsAfter[name]),
+    ...scopeRacesAfter(name),
+  };
+  return Object.keys(races).length === 0 ? plain[name] : afterEvents(plain[name], races);
+}
+
+export const scenarios: Scenarios = Object.fromEntries(Object.keys(plain).map((name) => [name, withRaces(name)]));

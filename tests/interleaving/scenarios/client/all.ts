@@ -1,7 +1,6 @@
 // The client's scenarios. Each also checks the states of both clients.
 
 import { checkSession } from '../../contracts/session.ts';
-import { withSetUp } from '../../run/run.ts';
 import type { Scenario, Scenarios } from '../../run/run.ts';
 import { calls } from './calls.ts';
 import { links } from './links.ts';
@@ -20,13 +19,14 @@ function withSessionContract(scenario: Scenario): Scenario {
     const own = scenario.setUp?.(random, isSmall);
     return { ...own, client: { ...own?.client, chroot: random.pick(['', '/r']) } };
   };
-  return withSetUp(setUp, (run) => {
+  const play: Scenario = (run) => {
     for (const actor of run.actors) {
       actor.network.joinsFrames = run.pick(true, false);
       checkSession(run, actor);
     }
     return scenario(run);
-  });
+  };
+  return Object.assign(play, { setUp, races: scenario.races });
 }
 
 const named = Object.entries({

@@ -2,143 +2,144 @@
 
 import type { StreamEvent } from '@corral/client';
 import type { InjectedFault } from '@corral/testing';
+import type { Races } from '../../run/race.ts';
 import type { Scenarios } from '../../run/run.ts';
 import { isNear, statesOf } from './liveness.ts';
-import { gaveUp } from './parts.ts';
-import { endOf, staged } from './stage.ts';
-import type { Races } from './stage.ts';
+import { clientRaces, codeOf, gaveUp } from './parts.ts';
 import { watchRaces } from './watch-races.ts';
+import { wired } from './wire.ts';
 
 const replies: Races = {
-  async 'a watch is reset if its connection breaks together with the reply'(stage) {
-    const { zk, wire } = await stage.wired();
+  async 'a watch is reset if its connection breaks together with the reply'(race) {
+    const { zk, wire } = await wired(race);
     const heard: string[] = [];
     wire.hold();
     const stream = zk.watch('/', { coalesce: false });
     const streamed: string[] = [];
-    const loop = endOf(Array.fromAsync(stream, ({ type }) => streamed.push(type)));
+    const loop = codeOf(Array.fromAsync(stream, ({ type }) => streamed.push(type)));
     const listener = ({ type }: StreamEvent): void => void heard.push(type);
-    const added = endOf(zk.addWatch('/', { mode: 'persistentRecursive', listener }));
-    await stage.sleep(50);
+    const added = codeOf(zk.addWatch('/', { mode: 'persistentRecursive', listener }));
+    await race.wait(50);
     wire.deliver();
     wire.cut();
     await zk.set('/', '1');
-    await stage.sleep(20);
+    await race.wait(20);
     stream.close();
-    stage.expect([await added, heard], 'done,reset,changed');
-    stage.expect([await loop, streamed], 'done,suspended,reset,changed');
+    race.expectEqual([await added, ...heard], ['done', 'reset', 'changed']);
+    race.expectEqual([await loop, ...streamed], ['done', 'suspended', 'reset', 'changed']);
   },
 
-  async 'a watch that is given up together with the reply is removed'(stage) {
-    const { run, root } = stage;
-    const { zk, wire } = await stage.wired();
+  async 'a watch that is given up together with the reply is removed'(race) {
+    const { run, root } = race;
+    const { zk, wire } = await wired(race);
     const over = new AbortController();
     const { signal } = over;
     wire.hold();
     const stream = zk.watch('/a');
-    void endOf(zk.addWatch('/b', { mode: 'persistent', listener: () => undefined, signal }));
-    void endOf(zk.exists('/c', { watch: () => undefined, signal }));
-    await stage.sleep(50);
+    void codeOf(zk.addWatch('/b', { mode: 'persistent', listener: () => undefined, signal }));
+    void codeOf(zk.exists('/c', { watch: () => undefined, signal }));
+    await race.wait(50);
     wire.deliver();
     stream.close();
     over.abort(gaveUp);
-    await stage.sleep(50);
+    await race.wait(50);
     const left = run.servers.watchers().filter(({ path }) => path.startsWith(root));
-    stage.expect([zk.stats().watches, left.length], [0, 0]);
+    race.expectEqual([zk.stats().watches, left.length], [0, 0]);
   },
 
-  async 'frames that have arrived before a break are handled'(stage) {
-    const { zk, wire } = await stage.wired();
+  async 'frames that have arrived before a break are handled'(race) {
+    const { zk, wire } = await wired(race);
     const heard: string[] = [];
     wire.hold();
-    const calls = [zk.get('/', { watch: ({ type }) => heard.push(type) }), zk.set('/', '1')].map(endOf);
-    await stage.sleep(50);
+    const calls = [zk.get('/', { watch: ({ type }) => heard.push(type) }), zk.set('/', '1')].map(codeOf);
+    await race.wait(50);
     wire.deliver();
     wire.cut();
-    stage.expect(await Promise.all(calls), 'done,done');
+    race.expectEqual(await Promise.all(calls), ['done', 'done']);
     await zk.sync();
-    stage.expect(heard, 'changed');
+    race.expectEqual(heard, ['changed']);
   },
 
-  async 'a request or a reply that is too large fails only its own call'(stage) {
-    const { zk, wire } = await stage.wired({ maxReplyBytes: 300, maxRequestBytes: 1000 });
+  async 'a request or a reply that is too large fails only its own call'(race) {
+    const { zk, wire } = await wired(race, { maxReplyBytes: 300, maxRequestBytes: 1000 });
     const states = statesOf(zk);
     const name = `/${'n'.repeat(300)}`;
     wire.hold();
-    const calls = [zk.create(name), zk.children('/'), zk.set('/', name.repeat(4)), zk.exists(name)].map(endOf);
-    await stage.sleep(50);
-    wire.deliver(stage.run.pick(1, 7, 100, Infinity));
-    stage.expect([await Promise.all(calls), states.length], 'TooLarge ambiguous,TooLarge,TooLarge,done,0');
+    const calls = [zk.create(name), zk.children('/'), zk.set('/', name.repeat(4)), zk.exists(name)].map(codeOf);
+    await race.wait(50);
+    wire.deliver(race.run.pick(1, 7, 100, Infinity));
+    race.expectEqual(await Promise.all(calls), ['TooLarge ambiguous', 'TooLarge', 'TooLarge', 'done']);
+    race.expectEqual(states, []);
   },
 
-  async 'calls keep their own bytes, however they are queued and their replies are split'(stage) {
-    const { zk, wire } = await stage.wired();
+  async 'calls keep their own bytes, however they are queued and their replies are split'(race) {
+    const { zk, wire } = await wired(race);
     // Large requests are encoded in another way.
-    const size = stage.run.pick(5, 5, 70_000);
+    const size = race.run.pick(5, 5, 70_000);
     const texts = ['a', 'b'].map((letter) => letter.repeat(size));
     wire.cut();
     await Promise.all(texts.map((text, at) => zk.create(`/${at}`, text)));
     wire.hold();
     const reads = Promise.all([zk.get('/0'), zk.get('/1')]);
-    void endOf(reads);
-    await stage.sleep(50);
-    wire.deliver(stage.run.pick(size - 2, size, size + 30));
-    stage.expect(
+    void codeOf(reads);
+    await race.wait(50);
+    wire.deliver(race.run.pick(size - 2, size, size + 30));
+    race.expectEqual(
       (await reads).map(({ data }, at) => Buffer.from(data).toString() === texts[at]),
-      'true,true',
+      [true, true],
     );
   },
 
-  async 'without an offline queue, a write that has begun is still completed'(stage) {
-    const { zk } = await stage.wired({ offlineQueue: false });
+  async 'without an offline queue, a write that has begun is still completed'(race) {
+    const { zk } = await wired(race, { offlineQueue: false });
     const loseResponse = (): InjectedFault =>
-      stage.inject({ session: zk.session!.id, op: 'write', when: 'afterApply', do: 'disconnect' });
+      race.inject({ session: zk.session!.id, op: 'write', when: 'afterApply', do: 'disconnect' });
     loseResponse();
     await zk.set('/', '1', { version: 0, idempotent: true });
     loseResponse();
     await zk.delete((await zk.create('/n', '', { protected: true })).path);
     const over = new AbortController();
     void loseResponse().struck.then(() => over.abort(gaveUp));
-    stage.expect(await endOf(zk.create('/n', '', { protected: true, signal: over.signal })), 'Aborted ambiguous');
-    await stage.sleep(1500);
-    stage.expect((await zk.children('/')).children, []);
+    race.expectEqual(await codeOf(zk.create('/n', '', { protected: true, signal: over.signal })), 'Aborted ambiguous');
+    await race.wait(1500);
+    race.expectEqual((await zk.children('/')).children, []);
   },
 
-  async 'the offline queue has exactly its limit, and canceled calls free their room'(stage) {
-    const { zk, wire } = await stage.wired({ offlineQueue: stage.run.pick({ calls: 2 }, { bytes: 1000 }) });
-    const write = (signal?: AbortSignal): Promise<string> => endOf(zk.set('/', 'x'.repeat(400), { signal }));
+  async 'the offline queue has exactly its limit, and canceled calls free their room'(race) {
+    const { zk, wire } = await wired(race, { offlineQueue: race.run.pick({ calls: 2 }, { bytes: 1000 }) });
+    const write = (signal?: AbortSignal): Promise<string> => codeOf(zk.set('/', 'x'.repeat(400), { signal }));
     for (let outages = 0; outages < 2; outages++) {
       const over = new AbortController();
       wire.cut();
       const calls = [write(), write(over.signal), write()];
       over.abort(gaveUp);
       calls.push(write(), write());
-      stage.expect(await Promise.all(calls), ['done', gaveUp, 'QueueFull', 'done', 'QueueFull']);
+      race.expectEqual(await Promise.all(calls), ['done', String(gaveUp), 'QueueFull', 'done', 'QueueFull']);
     }
-    stage.expect((await zk.exists('/'))?.version, 4);
+    race.expectEqual((await zk.exists('/'))?.version, 4);
   },
 
-  async 'calls still time out after unref'(stage) {
-    const { zk, wire } = await stage.wired();
-    const dueAt = stage.run.clock.now() + 300;
+  async 'calls still time out after unref'(race) {
+    const { zk, wire } = await wired(race);
+    const dueAt = race.run.clock.now() + 300;
     wire.hold();
-    const earlier = endOf(zk.exists('/', { timeout: 300 }));
-    await stage.sleep(100);
+    const earlier = codeOf(zk.exists('/', { timeout: 300 }));
+    await race.wait(100);
     zk.unref();
-    const later = endOf(zk.set('/', '', { timeout: 200 }));
-    stage.expect([await earlier, await later], 'OperationTimeout,OperationTimeout ambiguous');
-    stage.expect(isNear(stage.run.clock.now(), dueAt), true);
+    const later = codeOf(zk.set('/', '', { timeout: 200 }));
+    race.expectEqual([await earlier, await later], ['OperationTimeout', 'OperationTimeout ambiguous']);
+    race.expectEqual(isNear(race.run.clock.now(), dueAt), true);
     wire.deliver();
   },
 };
 
 const closes: Races = {
-  async 'a close that drains keeps to its timeout and its signal'(stage) {
-    const { clock } = stage.run;
+  async 'a close that drains keeps to its timeout and its signal'(race) {
+    const { clock } = race.run;
     for (const limit of ['timeout', 'signal', 'aborted signal']) {
-      const { zk, wire } = await stage.wired();
+      const { zk, wire } = await wired(race);
       wire.hold();
-      const write = endOf(zk.set('/', ''));
+      const write = codeOf(zk.set('/', ''));
       const over = new AbortController();
       const drainMs = limit === 'aborted signal' ? 0 : 300;
       if (drainMs === 0) over.abort(gaveUp);
@@ -146,34 +147,34 @@ const closes: Races = {
       const calledAt = clock.now();
       await zk.close({ drain: true, ...(limit === 'timeout' ? { timeout: drainMs } : { signal: over.signal }) });
       // The reply to closeSession is awaited for a second.
-      stage.expect([clock.now() - calledAt <= drainMs + 1001, zk.state], [true, 'closed']);
-      stage.expect(clock.now() - calledAt >= drainMs, true);
-      stage.expect(await write, 'ConnectionLoss ambiguous');
+      race.expectEqual([clock.now() - calledAt <= drainMs + 1001, zk.state], [true, 'closed']);
+      race.expectEqual(clock.now() - calledAt >= drainMs, true);
+      race.expectEqual(await write, 'ConnectionLoss ambiguous');
     }
   },
 
-  async 'a close that drains waits for the removal of every abandoned node'(stage) {
-    const { zk } = await stage.wired();
+  async 'a close that drains waits for the removal of every abandoned node'(race) {
+    const { zk } = await wired(race);
     const over = new AbortController();
-    stage.inject({ session: zk.session!.id, op: 'sync', nth: 2, do: { error: 'ThrottledOp' } });
-    const creates = ['/a', '/b'].map((path) => endOf(zk.create(path, '', { protected: true, signal: over.signal })));
+    race.inject({ session: zk.session!.id, op: 'sync', nth: 2, do: { error: 'ThrottledOp' } });
+    const creates = ['/a', '/b'].map((path) => codeOf(zk.create(path, '', { protected: true, signal: over.signal })));
     over.abort(gaveUp);
     await Promise.all(creates);
     await zk.close({ drain: true, timeout: 5000 });
-    await stage.zk.sync();
-    stage.expect((await stage.zk.children('/')).children, []);
+    await race.zk.sync();
+    race.expectEqual((await race.zk.children('/')).children, []);
   },
 
-  async 'a close that drains waits for a queued call'(stage) {
-    const { zk, wire } = await stage.wired();
-    const dueAt = stage.run.clock.now() + 2000;
+  async 'a close that drains waits for a queued call'(race) {
+    const { zk, wire } = await wired(race);
+    const dueAt = race.run.clock.now() + 2000;
     wire.cut();
-    const write = endOf(zk.set('/', ''));
+    const write = codeOf(zk.set('/', ''));
     await zk.close({ drain: true, timeout: 5000 });
-    stage.expect([await write, stage.run.clock.now() < dueAt], 'done,true');
+    race.expectEqual([await write, race.run.clock.now() < dueAt], ['done', true]);
   },
 };
 
 export const links: Scenarios = {
-  'client.links': staged({ ...replies, ...closes, ...watchRaces }, 3),
+  'client.links': clientRaces({ ...replies, ...closes, ...watchRaces }),
 };

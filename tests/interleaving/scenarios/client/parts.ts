@@ -4,7 +4,10 @@ import { ZkError } from '@corral/client';
 import type { Client } from '@corral/client';
 import { checkReturn } from '../../contracts/session.ts';
 import type { Actor } from '../../run/actor.ts';
-import type { Run } from '../../run/run.ts';
+import type { Race, Races } from '../../run/race.ts';
+import { patienceMs } from '../../run/run.ts';
+import type { Run, Scenario } from '../../run/run.ts';
+import { afterEvents, amidEvents } from '../../run/staging.ts';
 
 /** The actor's client with /r as its root, by a chroot or by a scope. */
 export const rooted = ({ zk }: Actor): Client => (zk.fullPath('/') === '/r' ? zk : zk.scope('/r'));
@@ -57,4 +60,29 @@ export async function aftermath(run: Run, more?: (actor: Actor) => Promise<unkno
     const { waiting, waitingBytes } = zk.stats();
     run.check(waiting === 0 && waitingBytes === 0, 'no call is left in the offline queue');
   });
+}
+
+/** 'done', or the code of the error, followed by 'ambiguous' if it is. */
+export const codeOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'done',
+    (error: unknown) => (ZkError.is(error) ? `${error.code}${error.ambiguous ? ' ambiguous' : ''}` : String(error)),
+  );
+
+/** Gives each race a root of its own. Each is named after the rule that it checks. */
+export function clientRaces(races: Races, onlyAfterEvents: Races = {}): Scenario {
+  async function prepare(race: Race): Promise<void> {
+    const { run, a } = race;
+    race.allow(patienceMs);
+    race.root = run.hasHadAftermath ? '/r/1' : '/r/0';
+    if (run.hasHadAftermath) a.network.joinsFrames = run.pick(true, false);
+    // The contract of a session asks for the cause of each change of state.
+    race.onFault = (fault) => {
+      if (fault.do === 'disconnect') a.meet('lost response');
+      if (fault.do === 'expire') a.meet('expiry');
+    };
+    await run.write(race.root, '0');
+    await race.zk.sync();
+  }
+  return afterEvents(amidEvents(races, aftermath, prepare), { ...races, ...onlyAfterEvents }, prepare);
 }

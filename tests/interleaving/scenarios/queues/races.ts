@@ -1,279 +1,279 @@
-// Lost requests, deleted nodes and rivals, each at the moment at which a guard of the queue must tell them apart.
+// Slow clocks, rivals and deletes between two requests of a queue. Each race has a new queue.
 
-import type { Message } from '@corral/recipes';
-import { copiesOf } from '../../contracts/jobs.ts';
-import { checkWrites } from '../../contracts/writes.ts';
-import type { Outcome } from '../../run/actor.ts';
-import type { Scenarios } from '../../run/run.ts';
-import { keyedPutErrors, storedItems } from './common.ts';
-import { itemPath, playSituations } from './situation.ts';
-import type { Situation, Situations } from './situation.ts';
+import { text } from '@corral/client';
+import type { Client } from '@corral/client';
+import { queue } from '@corral/recipes';
+import type { ConsumeOptions, Message, Queue, QueueOptions } from '@corral/recipes';
+import { acl, checkEachAcl } from '../../contracts/recipe.ts';
+import { endOf, path } from '../../run/race.ts';
+import type { Race, Races } from '../../run/race.ts';
+import { storedItems } from './common.ts';
 
-const claims = '/r/taken/*';
-const items = '/r/items/*';
-const denial = { path: claims, times: 2, do: { error: 'NoAuth' } } as const;
+const items = `${path}/items`;
+const claiming = { op: 'create', path: `${path}/taken/*` } as const;
+const stamping = { op: 'set', path: `${path}/producers` } as const;
 
-const workers: Situations = {
-  async 'an ack is lost and its claim deleted'(situation) {
-    const { a } = situation;
-    await situation.put('job');
-    const message = await situation.take(a);
-    const fault = situation.inject(a, { op: 'delete', path: claims, do: 'disconnect' });
-    void fault.struck.then(() => {
-      a.network.stall(100);
-      return situation.delete('/r/taken/');
-    });
-    await situation.settle(a, message, 'ack');
-    situation.expectItems({ job: 1 }, 0, 'a job stays if its ack fails');
-  },
+const jobsOf = (zk: Client, options?: QueueOptions<string>): Queue<string> =>
+  queue(zk, path, { codec: text, ...options });
 
-  async 'a settlement is applied and a rival takes the job'(situation) {
-    const { run, a, b } = situation;
-    await situation.put('job');
-    const message = await situation.take(a);
-    const fault = situation.inject(a, { op: 'delete', path: claims, when: 'afterApply', do: 'disconnect' });
-    void fault.struck.then(() => a.network.stall(200));
-    const settling = situation.settle(a, message, run.pick('nack', 'release'));
-    const next = await situation.take(b);
-    const isSettled = await settling;
-    await situation.wait();
-    situation.expect(() => isSettled, 'a settlement outlasts a lost response');
-    situation.expectItems({ job: next.attempts }, 1, "a former worker leaves the next one's claim alone");
-  },
-
-  async 'a rival takes the last attempt of a job that is being read'(situation) {
-    const { a, b } = situation;
-    const options = { maxAttempts: 1 };
-    await situation.put('job');
-    situation.during(a, { op: 'get', path: items }, () => situation.take(b, situation.loop(b, options)));
-    void situation.process(a, () => undefined, options);
-    await situation.wait();
-    situation.expectItems({ job: 1 }, 1, 'a running job does not become a dead letter');
-  },
-
-  async 'a claim is lost and a rival takes the job'(situation) {
-    const { a, b } = situation;
-    await situation.put('job');
-    const hit = new AbortController();
-    void situation.inject(a, { op: 'create', path: claims, do: 'disconnect' }).struck.then(() => {
-      a.network.stall(200);
-      hit.abort();
-    });
-    void situation.process(a, () => situation.expect(() => false, "no worker takes another's claim for its own"));
-    await situation.run.clock.sleep(1000, hit.signal);
-    const message = await situation.take(b);
-    await situation.run.clock.sleep(1000);
-    situation.expectItems({ job: 1 }, 1, "no worker takes another's claim for its own");
-    await situation.settle(b, message, 'ack');
-  },
-
-  async 'two workers of a process lose the responses to their claims'(situation) {
-    const { run, a } = situation;
-    let deliveries = 0;
-    const work = (): Promise<unknown> => {
-      deliveries++;
-      return run.clock.sleep(5000, situation.stop.signal);
-    };
-    void situation.process(a, work);
-    void situation.process(a, work);
-    await situation.wait();
-    situation.inject(a, { op: 'create', path: claims, when: 'afterApply', do: () => a.network.drop(0) });
-    // Both read the item together, and then claim it together.
-    a.network.joinsFrames = true;
-    await situation.put('job');
-    await run.clock.sleep(1000);
-    a.network.joinsFrames = false;
-    situation.expect(() => deliveries === 1, 'a job goes to one worker of a process');
-  },
-
-  async 'the delete of a claim is denied'(situation) {
-    const { run, a } = situation;
-    await situation.put('job');
-    const message = await situation.take(a);
-    situation.inject(a, { ...denial, op: 'delete' });
-    await a.background('ack', () => message.ack(), { NoAuth: 'always', Lost: 'always' });
-    await run.clock.sleep(1000);
-    situation.expectItems({ job: 1 }, 0, 'the cleanup of a claim outlasts a denial');
-  },
-
-  async 'the lookup of an unanswered claim is denied'(situation) {
-    const { run, a } = situation;
-    await situation.put('job');
-    situation.inject(a, { op: 'create', path: claims, when: 'afterApply', do: 'disconnect' });
-    situation.inject(a, { ...denial, op: 'get' });
-    await a.background('next', () => situation.loop(a).next(), { NoAuth: 'always' });
-    await run.clock.sleep(1000);
-    situation.expectItems({ job: 1 }, 0, 'the cleanup of a claim outlasts a denial');
-  },
-
-  async 'the last attempt vanishes'(situation) {
-    const { run, a, b } = situation;
-    const options = { maxAttempts: 1 };
-    await situation.put('job', { key: 'gone' });
-    await situation.take(a, situation.loop(a, options));
-    const refuse = ({ attempts }: Message<string>): void =>
-      run.check(attempts === 1, 'maxAttempts limits the deliveries');
-    void situation.process(b, refuse, options);
-    await situation.wait();
-    situation.expectItems({ job: 1 }, 1, 'the last attempt may finish');
-    if (run.pick(true, false)) await situation.delete('/r/keys/');
-    await situation.delete('/r/taken/');
-    await situation.wait();
-    situation.expect(() => copiesOf(run, 'job', '/r/dead/') === 1, 'a delivery to a worker that vanished counts');
-    situation.expect(() => run.nodes('/r/keys/').length === 0, 'a dead letter frees its key');
-  },
-
-  async 'the key of a running job is deleted'(situation) {
-    const { a } = situation;
-    await situation.put('job', { key: 'gone' });
-    const message = await situation.take(a);
-    await situation.delete('/r/keys/');
-    await situation.settle(a, message, 'ack');
-    situation.expectItems({}, 0, 'a job can be acknowledged without its key');
-  },
-};
-
-/** Puts from `a`, whose errors the situation has caused. */
-function put(situation: Situation, value: string): Promise<Outcome> {
-  const { a } = situation;
-  return a.call('put', () => situation.queue(a).put(value), { ConnectionLoss: 'always', QuotaExceeded: 'always' });
+/** Handles `count` deliveries, and returns their values. */
+async function work(
+  jobs: Queue<string>,
+  count: number,
+  handle: (message: Message<string>) => Promise<unknown> = (message) => message.ack(),
+): Promise<string> {
+  const values: string[] = [];
+  for await (const message of jobs.consume()) {
+    await handle(message);
+    if (values.push(message.value) === count) break;
+  }
+  return values.join();
 }
 
-function checkStored({ run }: Situation, value: string, outcome: Outcome): void {
-  if (run.isServing) checkWrites(run, [outcome], copiesOf(run, value));
+const bury = ({ rival }: Race, count: number): Promise<string> =>
+  work(jobsOf(rival, { maxAttempts: 1 }), count, (message) => message.nack());
+
+/** The due time of the item with this value. */
+function dueOf({ run }: Race, value: string): number {
+  const item = storedItems(run, items).find((each) => each.value === value)!;
+  return Number(/-(\d{13})-/.exec(item.path)![1]);
 }
 
-const returns: Situations = {
-  async 'a process takes its lost job again'(situation) {
-    const { run, a } = situation;
-    await situation.put('job');
-    const [first, second] = [new AbortController(), new AbortController()];
-    const throws = run.pick(true, false);
-    const work = async ({ attempts }: Message<string>): Promise<void> => {
-      await run.clock.sleep(5000, (attempts === 1 ? first : second).signal);
-      if (attempts === 1 && throws) throw new Error('the job was lost');
-    };
-    void situation.process(a, work, { onError: () => undefined }, { concurrency: 2 });
-    // A holder watches its claim only after a while.
-    await run.clock.sleep(1500);
-    await situation.delete('/r/taken/');
-    await situation.wait();
-    first.abort();
-    await situation.wait();
-    situation.expectItems({ job: 2 }, 1, 'the end of a lost delivery leaves the next one alone');
-    second.abort();
-    await situation.wait();
-    situation.expectItems({}, 0, 'the next delivery is acknowledged');
-  },
-
-  async 'a worker keeps its job in an outage'(situation) {
-    const { run, a } = situation;
-    await situation.put('job');
-    const message = await situation.take(a, situation.loop(a, { onSuspend: 'keep' }));
-    situation.expectItems({ job: 1 }, 1, 'a delivery counts');
-    // More than two thirds of the session timeout.
-    if (run.isQuiet) a.network.drop(7000);
-    await run.clock.sleep(7000);
-    situation.expect(() => !message.signal.aborted, "onSuspend: 'keep' keeps a job while the session lasts");
-    await situation.settle(a, message, 'ack');
-    situation.expectItems({}, 0, 'a kept job can be acknowledged');
-  },
-
-  async 'a job is returned while the next worker is away'(situation) {
-    const { a, b } = situation;
-    await situation.put('job');
-    const message = await situation.take(b);
-    void situation.process(a, () => undefined);
-    await situation.wait();
-    if (situation.run.isQuiet) a.network.drop(200);
-    await situation.settle(b, message, 'nack');
-    await situation.run.clock.sleep(2000);
-    situation.expectItems({}, 0, 'a worker finds what was returned during its absence');
-  },
-
-  async 'a job arrives just after the listing'(situation) {
-    const { a } = situation;
-    situation.during(a, { op: 'children', path: '/r/items', when: 'afterApply' }, () => situation.put('job'));
-    await situation.settle(a, await situation.take(a), 'ack');
-  },
-
-  async 'another program writes items'(situation) {
-    const { a } = situation;
-    const loop = situation.loop(a);
-    for (const [at, data] of ['no header', '{"other":1}\nheader'].entries()) {
-      await situation.write(itemPath(at), data);
-      const message = await situation.take(a, loop);
-      situation.expect(() => message.value === data && message.attempts === 1, 'data without a header is payload');
-      await situation.settle(a, message, 'ack');
+const times: Races = {
+  async 'the time is read slowly for a delay'(race) {
+    const { clock } = race.run;
+    await jobsOf(race.rival).put('returned');
+    const slowMs = race.run.pick(600, 2500);
+    race.inject({ ...stamping, when: race.run.pick('beforeApply', 'afterApply'), do: { delay: slowMs } });
+    const jobs = jobsOf(race.zk);
+    const isPut = race.run.pick(true, false);
+    if (!isPut) await jobsOf(race.rival).put('second');
+    // The second call finds the first reading, and must replace it if that was very slow.
+    for (const [at, value] of ['returned', 'second'].entries()) {
+      let wall = clock.wall();
+      const postpone = (message: Message<string>): Promise<void> => {
+        wall = clock.wall();
+        return message.nack({ delay: 60_000 });
+      };
+      await (isPut ? jobs.put(`put ${value}`, { delay: 60_000 }) : work(jobs, 1, postpone));
+      const lateMs = dueOf(race, isPut ? `put ${value}` : value) - wall - 60_000;
+      race.expect(lateMs >= -1 && lateMs < (at === 0 ? slowMs : 600) + 100, 'a delay counts from its call');
     }
   },
-};
 
-const producers: Situations = {
-  async 'the responses to a failed put and a stored one are lost'(situation) {
-    const { run, a } = situation;
-    await put(situation, 'creates the receipt');
-    const error = run.pick('QuotaExceeded', 'ThrottledOp');
-    situation.inject(a, { op: 'create', path: items, do: { error } });
-    situation.inject(a, { op: 'create', path: items, nth: 2, when: 'afterApply', do: () => a.network.drop(0) });
-    // The puts get the length of the queue together, and are then sent together.
-    a.network.joinsFrames = true;
-    const names = ['refused', 'stored'];
-    const outcomes = await Promise.all(names.map((name) => put(situation, name)));
-    a.network.joinsFrames = false;
-    for (const [at, name] of names.entries()) checkStored(situation, name, outcomes[at]);
-  },
-
-  async 'a response is lost and the receipt deleted'(situation) {
-    const { a } = situation;
-    await put(situation, 'creates the receipt');
-    void situation.inject(a, { op: 'create', path: items, when: 'afterApply', do: 'disconnect' }).struck.then(() => {
-      a.network.stall(100);
-      return situation.delete('/r/producers/');
+  async 'a worker reads the time slowly'(race) {
+    await jobsOf(race.rival).put('job', { delay: 2000 });
+    const due = dueOf(race, 'job');
+    race.inject({ ...stamping, when: race.run.pick('beforeApply', 'afterApply'), do: { delay: 800 } });
+    await work(jobsOf(race.zk), 1, async (message) => {
+      race.expect(race.run.clock.wall() >= due, 'no job is delivered early');
+      await message.ack();
     });
-    checkStored(situation, 'in doubt', await put(situation, 'in doubt'));
   },
 
-  async 'a put is lost and another one follows'(situation) {
-    const { run, a } = situation;
-    await put(situation, 'creates the receipt');
-    situation.inject(a, { op: 'create', path: items, do: 'disconnect' });
-    const losing = put(situation, 'lost');
-    await run.clock.sleep(run.pick(0, 5, 10, 20));
-    const outcomes = await Promise.all([losing, put(situation, 'later')]);
-    for (const [at, name] of ['lost', 'later'].entries()) checkStored(situation, name, outcomes[at]);
-    situation.expect(() => outcomes.every(({ is }) => is === 'done'), 'a put outlasts a lost request');
+  async 'a reading of the time is outdated'(race) {
+    await race.rival.create(path, 'of the application');
+    const jobs = jobsOf(race.zk);
+    await jobs.put('first', { delay: 1 });
+    if (race.run.pick(true, false)) await race.idle(61_000);
+    else race.run.expire(race.zk.session!.id);
+    await race.recover();
+    const stamp = race.inject({ ...stamping, do: { delay: 0 } });
+    await jobs.put('second', { delay: 1 });
+    race.expect(stamp.hits.length === 1, 'the time is read again');
+    race.expect(race.run.stored(path) === 'of the application', 'the root keeps its data');
   },
 
-  async 'a quota refuses a put'(situation) {
-    const { run, a } = situation;
-    await put(situation, 'creates the receipt');
-    situation.inject(a, { op: 'create', path: items, do: { error: 'QuotaExceeded' } });
-    checkStored(situation, 'too many', await put(situation, 'too many'));
-    await situation.wait();
-    const isOwn = ({ path }: { path: string }): boolean => path.endsWith(`-${a.zk.session?.id.toString(16)}`);
-    situation.expect(() => !run.nodes('/r/producers/').some(isOwn), 'a refused producer frees one node');
+  async 'the first backoff is longer than a minute'(race) {
+    await jobsOf(race.zk).put('job');
+    const wall = race.run.clock.wall();
+    await work(jobsOf(race.zk, { retryDelay: 200_000 }), 1, (message) => message.fail('failed'));
+    race.expect(dueOf(race, 'job') >= wall + 200_000, 'a failed job waits for its backoff');
   },
+};
 
-  async 'two processes revive the dead letters'(situation) {
-    const { run, a, b } = situation;
-    await situation.put('dead', { key: 'reused' });
-    await situation.settle(a, await situation.take(a, situation.loop(a, { maxAttempts: 1 })), 'nack');
-    await b.call('put', () => situation.queue(b).put('newer', { key: 'reused' }), keyedPutErrors);
-    const isLost = run.pick(true, false);
-    if (isLost) situation.inject(a, { op: 'delete', path: '/r/dead/*', when: 'afterApply', do: 'disconnect' });
-    const counts = await run.together(isLost ? 1 : 2, async (actor) => {
-      const revive = (): Promise<number> => situation.queue(actor).reviveAll();
-      return (await actor.call('reviveAll', revive, { NoNode: ['deleted path'] })).value ?? 0;
+const orders: Races = {
+  async 'items leave the middle of a backlog'(race) {
+    const { run, rival } = race;
+    const isDelayed = run.pick(true, false);
+    const ranks = Array.from({ length: 12 }, (_, rank) => ({ rank, order: run.clock.random() }));
+    const start = run.clock.now();
+    for (const { rank } of ranks.toSorted((a, b) => a.order - b.order)) {
+      const delay = start + 2000 + 200 * rank - run.clock.now();
+      await jobsOf(rival).put(String(rank), isDelayed ? { delay } : { priority: rank + 1 });
+    }
+    await jobsOf(rival).put('first', { priority: 0 });
+    const gone = new Set([0, 1, 2, 3].map(() => String(run.pick(...ranks).rank)));
+    const expected = ['first', ...ranks.map(({ rank }) => String(rank)).filter((value) => !gone.has(value))];
+    const delivered = await work(jobsOf(race.zk), expected.length, async (message) => {
+      for (const item of storedItems(run, items)) if (gone.has(item.value)) await rival.delete(item.path);
+      const lateMs = run.clock.now() - (start + 2000 + 200 * Number(message.value));
+      if (isDelayed && message.value !== 'first') race.expect(lateMs < 150, 'a job is delivered when it is due');
+      await message.ack();
     });
-    situation.expect(() => counts.reduce((sum, count) => sum + count) === 1, 'reviveAll counts the dead letters');
-    situation.expectItems({ dead: 0, newer: 0 }, 0, 'a dead letter is revived once');
-    situation.expect(() => storedItems(run).filter(({ key }) => key).length === 1, 'a key admits one job');
+    race.expect(delivered === expected.join(), 'jobs arrive in their order');
+  },
+
+  async 'a worker has lost a race'(race) {
+    const priorities = [1, 1, 1, 2, 3, 3];
+    for (const priority of priorities) await jobsOf(race.rival).put(String(priority), { priority });
+    race.inject({ ...claiming, do: { error: 'NodeExists' } });
+    race.expect((await work(jobsOf(race.zk), 6)) === priorities.join(), 'the most urgent jobs come first');
   },
 };
 
-export const races: Scenarios = {
-  'queue.claimRaces': (run) => playSituations(run, workers),
-  'queue.returns': (run) => playSituations(run, returns),
-  'queue.putRaces': (run) => playSituations(run, producers),
+const keys: Races = {
+  async 'a key is put during the search for another'(race) {
+    const [jobs, rivals] = [jobsOf(race.zk), jobsOf(race.rival)];
+    await rivals.put('other');
+    await race.rival.create(`${path}/keys/k-orphan`);
+    // A refusal holds back the search, but no other request of the session.
+    const search = race.inject({ op: 'get', path: `${items}/*`, times: 4, do: { error: 'ThrottledOp' } });
+    const replacing = jobs.put('orphan', { key: 'orphan' });
+    await search.struck;
+    await rivals.put('job', { key: 'key' });
+    await rivals.put('later');
+    race.expect(!(await jobs.put('job', { key: 'key' })), 'the key of a queued job refuses a put');
+    race.expect(await replacing, 'a key without a job admits a put');
+  },
+
+  async 'an item that was read ahead loses its key'(race) {
+    const rivals = jobsOf(race.rival);
+    await rivals.put('first');
+    await rivals.put('job', { key: 'key' });
+    await work(jobsOf(race.zk), 2, async (message) => {
+      if (message.value === 'first') {
+        await bury(race, 1);
+        await rivals.reviveAll();
+        await rivals.put('newer', { key: 'key', priority: 999 });
+        await race.wait();
+      }
+      await message.ack();
+    });
+    race.expect(!(await rivals.put('again', { key: 'key' })), 'the key of a queued job refuses a put');
+  },
+
+  async 'a job with a key is retried until it is dead'(race) {
+    const jobs = jobsOf(race.zk, { acl, maxAttempts: 3, retryDelay: 1 });
+    await jobs.put('job', { key: 'key', priority: 7 });
+    await work(jobs, 3, async (message) => {
+      await checkEachAcl(race.run, path);
+      race.expect(!(await jobsOf(race.rival, { acl }).put('again', { key: 'key' })), 'a retried job keeps its key');
+      await (message.attempts === 1 ? message.nack({ delay: 1 }) : message.fail('failed'));
+    });
+    await checkEachAcl(race.run, path);
+    race.expect(race.run.nodes(`${path}/keys/`).length === 0, 'a dead letter frees its key');
+  },
 };
+
+const workers: Races = {
+  async 'a parent is deleted under an idle worker'(race) {
+    await jobsOf(race.rival).put('job', { delay: 500 });
+    const jobs = jobsOf(race.zk, { maxAttempts: 1, onError: () => undefined });
+    const drain = new AbortController();
+    const working = jobs.process(() => Promise.reject(new Error('failed')), { drain: drain.signal });
+    await race.wait();
+    await race.rival.delete(`${path}/${race.run.pick('taken', 'dead')}`);
+    await race.recover();
+    race.expect((await jobs.deadLetters()).length === 1, 'a worker creates it again');
+    drain.abort();
+    await working;
+  },
+
+  async 'the last attempt is given back'(race) {
+    const jobs = jobsOf(race.zk, { maxAttempts: 1 });
+    await jobs.put('job');
+    const caller = new AbortController();
+    const how = race.run.pick('release', 'nack', 'fail');
+    const cancel = async (message: Message<string>): Promise<void> => {
+      caller.abort();
+      await (how === 'fail' ? message.fail('canceled') : message[how]());
+    };
+    const throwOnAbort = race.run.pick(true, false);
+    const end = await endOf(jobs.process(cancel, { signal: caller.signal, throwOnAbort }));
+    race.expect(end === (throwOnAbort ? 'AbortError' : 'done'), 'an abort throws if the caller asks for that');
+    race.expect(storedItems(race.run, items)[0]?.attempts === 0, 'a canceled attempt does not count');
+  },
+
+  async 'a worker stops in an outage'(race) {
+    const jobs = jobsOf(race.zk, { onError: () => undefined, stopTimeout: 100 });
+    await jobs.put('job');
+    const stop = new AbortController();
+    const options: ConsumeOptions = { [race.run.pick('drain', 'signal')]: stop.signal };
+    const end = race.follow(jobs.process(() => race.run.clock.sleep(5000, stop.signal), options));
+    await race.wait();
+    race.outage();
+    await race.wait();
+    stop.abort();
+    await race.wait();
+    race.expect(end() === 'done', 'a stop does not wait for the servers');
+    await race.recover();
+    race.expect(race.run.nodes(`${path}/taken/`).length === 0, 'the claim ends after the reconnect');
+  },
+
+  async 'a claim is denied while a handler runs'(race) {
+    const jobs = jobsOf(race.zk);
+    await jobs.put('running');
+    let isRunning = false;
+    const handle = async (): Promise<void> => {
+      isRunning = true;
+      race.inject({ ...claiming, do: { error: 'NoAuth' } });
+      await jobsOf(race.rival).put('denied');
+      await race.wait();
+      isRunning = false;
+    };
+    const end = await endOf(jobs.process(handle, { concurrency: 2, onError: () => undefined }));
+    race.expect(end === 'NoAuth' && !isRunning, 'process rejects when its handlers have ended');
+  },
+
+  async 'the listing of a worker is denied'(race) {
+    race.inject({ op: 'children', path: race.run.pick(items, `${path}/taken`), do: { error: 'NoAuth' } });
+    race.expect((await endOf(jobsOf(race.zk).process(() => undefined))) === 'NoAuth', 'process rejects');
+  },
+
+  async 'a session expires while a worker reads the time'(race) {
+    await jobsOf(race.zk).put('job');
+    await work(jobsOf(race.zk), 1, async (message) => {
+      race.inject({ ...stamping, do: 'expire' });
+      race.expect((await endOf(message.nack({ delay: 100 }))) === 'Lost', 'nack rejects');
+    });
+  },
+};
+
+const others: Races = {
+  async 'an item goes while it is listed'(race) {
+    const method = race.run.pick('peek', 'deadLetters');
+    const dir = method === 'peek' ? items : `${path}/dead`;
+    await jobsOf(race.rival).putAll(['first', 'second', 'third']);
+    if (method === 'deadLetters') await bury(race, 3);
+    await race.rival.create(`${dir}/other`);
+    await race.wait();
+    const first = storedItems(race.run, dir).find(({ value }) => value === 'first')!;
+    race.before({ op: 'get', path: first.path }, () => race.rival.delete(first.path));
+    const listed = await jobsOf(race.zk)[method]();
+    race.expect(listed.map(({ value }) => value).join() === 'second,third', 'the others are listed in order');
+    race.expect((await jobsOf(race.zk).size()) === (method === 'peek' ? 2 : 0), 'size counts the items');
+  },
+
+  async 'dead letters return to a full queue'(race) {
+    await jobsOf(race.rival).putAll(['first', 'second', 'third']);
+    await bury(race, 3);
+    await race.wait();
+    const jobs = jobsOf(race.zk, { maxItems: 1 });
+    race.expect((await endOf(jobs.reviveAll())) === 'QueueFull', 'reviveAll keeps to maxItems');
+    const [{ name }] = await jobs.deadLetters();
+    await jobs.revive(name);
+    race.expect((await endOf(jobs.revive(name))) === 'NoNode', 'a dead letter is revived once');
+    race.expect((await work(jobs, 2)) === 'first,second', 'revive ignores maxItems');
+  },
+
+  async 'the receipt of an unanswered put cannot be read'(race) {
+    await jobsOf(race.zk).put('first');
+    race.lose({ op: 'create', path: `${items}/*`, when: 'afterApply' });
+    race.inject({ op: race.run.pick('sync', 'get'), path: `${path}/producers/*`, do: { error: 'NoAuth' } });
+    race.expect((await endOf(jobsOf(race.zk).put('job'))) === 'ambiguous', 'put is ambiguous');
+    race.expect(storedItems(race.run, items).length === 2, 'a job is stored once');
+  },
+};
+
+export const queueRaces: Races = { ...times, ...orders, ...keys, ...workers, ...others };
