@@ -11,6 +11,8 @@ export interface Task {
   readonly scenario: string;
   /** Only this race of the scenario is played, without events. */
   readonly race?: string | undefined;
+  /** If true, only the first variant of the race is played. */
+  readonly isSample?: boolean;
   readonly seed: number;
 }
 

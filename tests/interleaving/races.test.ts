@@ -1,7 +1,7 @@
 // Every race has its exact outcome when no event lands, in each of its variants.
 
 import { afterAll, expect, test } from 'vitest';
-import { seed as firstSeed, sized } from '../harness/tier.ts';
+import { isFull, seed as firstSeed, sized } from '../harness/tier.ts';
 import { Explorer, replayCommand } from './campaign.ts';
 import { scenarios } from './scenarios/all.ts';
 
@@ -17,8 +17,10 @@ const byScript = new Map(
 );
 
 test.each([...byScript.values()])('%s: %s', async (scenario, race) => {
+  // All mishaps of the interrupted calls cost more than all other races together.
+  const isSample = !isFull && race.endsWith(' is interrupted');
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const { broken, trace } = await explorer.explore({ scenario, race, seed });
+    const { broken, trace } = await explorer.explore({ scenario, race, isSample, seed });
     expect(broken, replayCommand({ scenario, race, seed })).toBeUndefined();
     expect(trace.join('\n')).toContain(`RACE: ${race}`);
   }

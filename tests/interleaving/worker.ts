@@ -23,7 +23,7 @@ Array.fromAsync ??= async <T>(values: AsyncIterable<T>, map = (value: T, _index:
   return all;
 };
 
-parentPort!.on('message', ({ scenario, race, seed }: Task) => {
-  const exploring = race === undefined ? explore(scenario, seed) : exploreRace(scenario, race, seed);
+parentPort!.on('message', ({ scenario, race, isSample, seed }: Task) => {
+  const exploring = race === undefined ? explore(scenario, seed) : exploreRace(scenario, race, seed, isSample);
   void exploring.then((explored) => parentPort!.postMessage(explored));
 });

@@ -43,12 +43,12 @@ const kindsInFlight: readonly EventKind[] = [
 const randomOf = (text: string): Random => new Random(createHash('sha256').update(text).digest().readUInt32BE());
 
 /** Plays one race without events, until each of its variants has come up. */
-export async function exploreRace(scenario: string, race: string, seed: number): Promise<Explored> {
+export async function exploreRace(scenario: string, race: string, seed: number, isSample = false): Promise<Explored> {
   const random = randomOf(`${scenario} ${race} ${seed}`);
   const variants = new Variants(race);
   for (let runs = 1; runs <= variantsMax; runs++) {
     const { broken, trace } = await play(scenario, random.below(2 ** 32), [], variants);
-    if (broken !== undefined || variants.areAllPlayed) return { runs, broken, events: [], trace };
+    if (broken !== undefined || isSample || variants.areAllPlayed) return { runs, broken, events: [], trace };
   }
   return { runs: variantsMax, broken: 'every variant comes up', events: [], trace: [] };
 }

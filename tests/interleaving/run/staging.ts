@@ -15,7 +15,8 @@ export function afterEvents(scenario: Scenario, races: Races, prepare?: Script):
     const name = run.variants?.race;
     if (name !== undefined && scenario.races?.[name] !== undefined) return await scenario(run);
     await (name === undefined ? scenario(run) : run.aftermath());
-    await playRace(run, races, prepare);
+    // Past events hardly bear on a race, so its test has covered most of these runs.
+    if (!run.hasHadEvent || run.pick(true, false, false)) await playRace(run, races, prepare);
   }
   return Object.assign(play, { setUp: scenario.setUp, races: { ...scenario.races, ...races } });
 }

@@ -50,6 +50,8 @@ export const termRaces: Races = {
   async 'work fails before the loss is known'(race) {
     const { zk } = race;
     const removed = Promise.withResolvers<void>();
+    // An event may end the race before the delete.
+    race.defer(async () => removed.resolve());
     let terms = 0;
     async function lead(term: Term): Promise<void> {
       if (++terms > 1) return;
