@@ -63,15 +63,6 @@ describe('complaints', () => {
     expect(ensemble.link.ops).toEqual(['auth', 'auth', 'setWatches', 'getData', 'setData']);
   });
 
-  it('session expiry is reported, and a new session follows', async () => {
-    const { client, ensemble, clock, log } = await setUp();
-    ensemble.expired.add(1n);
-    ensemble.link.fail();
-    await clock.advance(1000);
-    expect(log.slice(2)).toEqual(['suspended', 'lost', 'session 1 -> 2', 'connected']);
-    expect((await client.get('/x')).hasData).toBe(true);
-  });
-
   it('connect times out and reports the failure of every address', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.names.set('nowhere', null);
@@ -137,7 +128,7 @@ describe('complaints', () => {
 
   it('a reconnect never duplicates a watch callback', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.constantFrom('break', 'watch', 'expire'), { maxLength: 6 }), async (script) => {
+      fc.asyncProperty(fc.array(fc.constantFrom('break', 'watch', 'expire'), { maxLength: 8 }), async (script) => {
         const { client, ensemble, clock } = await setUp();
         let calls = 0;
         const watch = (): void => void calls++;
@@ -154,8 +145,9 @@ describe('complaints', () => {
         ensemble.link.event(3, '/x');
         ensemble.link.event(3, '/p');
         expect(calls).toBe(2);
+        expect(client.stats().watches, 'only the persistent watch is left').toBe(1);
       }),
-      { numRuns: 15 },
+      { numRuns: 25 },
     );
   });
 
@@ -216,6 +208,7 @@ describe('complaints', () => {
     await clock.advance(1000);
     await seen;
     expect(log.slice(2)).toEqual(['suspended', 'lost', 'session 1 -> 2', 'connected', 'deleted']);
+    expect((await client.get('/x')).hasData).toBe(true);
   });
 
   it('a watch stream reports a disconnect, and a reset after it', async () => {

@@ -6,8 +6,6 @@ import { replyOk } from '../testing/fake-ensemble.ts';
 import { rejection, setUp } from '../testing/setup.ts';
 import type { Setup } from '../testing/setup.ts';
 
-import fc from 'fast-check';
-
 const created = 1;
 const deleted = 2;
 const changed = 3;
@@ -62,27 +60,6 @@ describe('one-shot watches', () => {
     await reconnect(setup);
     ensemble.link.event(deleted, '/x');
     expect(events).toEqual(['deleted']);
-  });
-
-  it('fire each callback once however often the link breaks and the watch is set', async () => {
-    const steps = fc.array(fc.constantFrom('break', 'watch', 'expire'), { maxLength: 8 });
-    await fc.assert(
-      fc.asyncProperty(steps, async (script) => {
-        const setup = await setUp();
-        let count = 0;
-        const watch = (): void => void count++;
-        await setup.client.get('/x', { watch });
-        for (const step of script) {
-          if (step === 'watch') await setup.client.get('/x', { watch });
-          if (step === 'expire') setup.ensemble.expired.add(setup.client.session!.id);
-          if (step !== 'watch') await reconnect(setup);
-        }
-        setup.ensemble.link.event(changed, '/x');
-        expect(count).toBe(1);
-        expect(setup.client.stats().watches).toBe(0);
-      }),
-      { numRuns: 25 },
-    );
   });
 
   it('are removed on both sides when their signal aborts', async () => {

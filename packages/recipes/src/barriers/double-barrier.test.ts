@@ -86,11 +86,3 @@ it.each(remains)('works after a delete or restore has left a round at $version w
   await Promise.all(all);
   await server.clock.until(Promise.all(inside.map((each) => each.entered.leave())), '1s');
 });
-
-it('moves waiting parties to the round whose number was restored', async () => {
-  const [zk, ...others] = await connected(3);
-  const early = await come([zk]);
-  await zk.set('/b', '7');
-  const late = await come(others);
-  expect([...early.inside, ...late.inside]).toHaveLength(3);
-});

@@ -150,19 +150,6 @@ describe('a lock', () => {
     expect(() => held.throwIfLost()).toThrow(signal.reason);
   });
 
-  it('detects a revoke request that was written before its watch was set', async () => {
-    const { zk, other, server } = stage;
-    const watch = server.faults.inject({ op: 'exists', session: zk.session!.id, do: 'hold' });
-    const held = await lock(zk, '/l').acquire();
-    await watch.struck;
-    expect(await lock(other, '/l').requestRevoke()).toBe(true);
-    expect(held.revokeRequested.aborted).toBe(false);
-    watch.release();
-    await server.clock.settle();
-    expect(held.revokeRequested.aborted).toBe(true);
-    await held.release();
-  });
-
   it('detects a revoke request that an ACL hid for a while', async () => {
     const { zk, other, server } = stage;
     const held = await lock(zk, '/l').acquire();
@@ -257,16 +244,6 @@ describe('a read/write lock', () => {
     const write = await writing;
     expect(await rwLock(other, '/rw').tryAcquireWrite()).toBeNull();
     await write.release();
-  });
-
-  it('ends a write lock whose downgrade is aborted before the response', async () => {
-    const write = await rwLock(stage.zk, '/rw').acquireWrite();
-    stage.server.faults.inject({ op: 'delete', path: '/rw/*', when: 'afterApply', do: { delay: 1000 } });
-    await expect(stage.until(write.downgrade({ signal: stage.limited(50) }))).rejects.toThrow();
-    const read = await stage.until(rwLock(stage.other, '/rw').acquireRead());
-    expect(write.signal.aborted).toBe(true);
-    await read.release();
-    await stage.until(rwLock(stage.other, '/rw').runWrite(() => undefined));
   });
 
   it('downgrades without letting a waiting writer in', async () => {

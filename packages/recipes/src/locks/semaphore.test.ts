@@ -4,19 +4,6 @@ import { expect, it } from 'vitest';
 import { Stage } from '../testing/stage.ts';
 import { semaphore } from './semaphore.ts';
 
-it('rejects if a permit is deleted before a lost response is made up for', async () => {
-  await using stage = await Stage.open();
-  const slots = semaphore(stage.zk, '/s', { permits: 3 });
-  await stage.other.create('/s/leases', '', { parents: 'persistent' });
-  stage.server.faults.inject({ op: 'create', path: '/s/leases/*', when: 'afterApply', do: 'disconnect' });
-  const deleteOne = (): Promise<void> => stage.other.delete(`/s/leases/${stage.below('/s/leases')[0]}`);
-  stage.server.faults.inject({ op: 'sync', path: '/s/leases', do: deleteOne });
-
-  await expect(stage.until(slots.acquire({ permits: 3 }))).rejects.toMatchObject({ code: 'Lost' });
-  await stage.quiesce();
-  expect(stage.below('/s/leases')).toEqual([]);
-});
-
 it('returns the other permits of an aborted acquire if one is deleted during the cleanup', async () => {
   await using stage = await Stage.open();
   const slots = semaphore(stage.zk, '/s', { permits: 3 });

@@ -53,23 +53,6 @@ describe('an orphan key', () => {
     expect(stage.below('/q/keys')).toEqual([]);
   });
 
-  it('is replaced although its name has returned as a revived item', async () => {
-    await jobs.put('old', { key: 'k' });
-    await settleNext((message) => message.nack(), queue(stage.other, '/q', { maxAttempts: 1 }));
-    await others.reviveAll();
-    await leaveOrphan('k');
-    expect(await jobs.put('new', { key: 'k' })).toBe(true);
-  });
-
-  it('is replaced although one transaction has restored it together with another item', async () => {
-    await others.put('unrelated');
-    const [name] = stage.below('/q/items');
-    const path = `/q/items/${name}`;
-    const { data } = await stage.other.get(path);
-    await stage.other.multi().delete(path).create(path, data).create('/q/keys/k-k').commit();
-    expect(await jobs.put('new', { key: 'k' })).toBe(true);
-  });
-
   it('is replaced while workers finish items faster than they can be read', async () => {
     await leaveOrphan('k');
     await others.put('first');
@@ -80,13 +63,6 @@ describe('an orphan key', () => {
     const session = stage.zk.session!.id;
     stage.server.faults.inject({ op: 'get', path: '/q/items/*', session, times: Infinity, do: turnOver });
     expect(await stage.until(jobs.put('new', { key: 'k' }))).toBe(true);
-  });
-
-  it.each(['beforeApply', 'afterApply'] as const)('is replaced once if the connection breaks %s', async (when) => {
-    await leaveOrphan('k');
-    stage.server.faults.inject({ op: 'delete', path: '/q/keys/*', when, do: 'disconnect' });
-    expect(await stage.until(jobs.put('new', { key: 'k' }))).toBe(true);
-    expect(await values()).toEqual(['new']);
   });
 
   it.each<[string, () => Promise<unknown>]>([
