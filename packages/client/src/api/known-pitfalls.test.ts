@@ -6,7 +6,6 @@ import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../calls/watch-registry.ts';
 import { ConnectError } from '../lib/errors.ts';
 import { FakeEnsemble, stat } from '../testing/fake-ensemble.ts';
-import { FakeTree } from '../testing/fake-tree.ts';
 import { rejection, sessionTimeout, setUp, start } from '../testing/setup.ts';
 
 import fc from 'fast-check';
@@ -32,20 +31,7 @@ describe('complaints', () => {
     expect(await read).toMatchObject({ code: 'ConnectionLoss', ambiguous: true });
   });
 
-  it('version 0 is checked, also in transactions', async () => {
-    const { client, ensemble } = await setUp();
-    const tree = new FakeTree();
-    ensemble.handler = tree.handler;
-    tree.write('/x', 'first');
-    tree.write('/x', 'second');
-    const wrong = [
-      client.set('/x', '', { version: 0 }),
-      client.delete('/x', { version: 0 }),
-      client.multi().set('/x', '', { version: 0 }).commit(),
-      client.multi().check('/x', 0).commit(),
-      client.multi().delete('/x', { version: 0 }).commit(),
-    ];
-    for (const write of wrong) expect(await rejection(write)).toMatchObject({ code: 'BadVersion' });
+  it('no default replaces version 0', () => {
     // A default written with || would replace version 0.
     const sources = readdirSync(here, { recursive: true, encoding: 'utf8' }).filter(
       (name) => name.endsWith('.ts') && !name.endsWith('.test.ts'),

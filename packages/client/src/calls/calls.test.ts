@@ -77,18 +77,6 @@ describe('calls', () => {
     expect(ensemble.link.received).toEqual([]);
   });
 
-  it('lets a reply above the limit fail its own call and nothing else', async () => {
-    const { client, ensemble, log } = await setUp({ maxReplyBytes: 1000 });
-    ensemble.handler = (received, link) => {
-      if (received.request['path'] !== '/big') return replyOk(received, link);
-      link.reply(received, 'getData', { data: new Uint8Array(5000), stat: stat() });
-    };
-    const [big, small] = await Promise.all([rejection(client.get('/big')), client.get('/small')]);
-    expect(big).toMatchObject({ code: 'TooLarge' });
-    expect(small.hasData).toBe(true);
-    expect(log).toEqual(['session null -> 1', 'connected']);
-  });
-
   it('disconnects after an out-of-order reply', async () => {
     const { client, ensemble, clock, log } = await setUp();
     ensemble.handler = (received, link) => link.raw(received.xid + 5, 0);

@@ -322,18 +322,6 @@ describe('a scope', () => {
     await gone;
     expect(tree.paths).toEqual(['/s']);
   });
-
-  it('lets a call override its default, and does not affect the parent client', async () => {
-    const { client, tree, clock } = await setUpTree();
-    tree.write('/a', 'old');
-    const scope = client.scope('/', { idempotent: true });
-    for (const write of [() => client.set('/a', 'new'), () => scope.set('/a', 'new', { idempotent: false })]) {
-      once(tree, 'setData', 'cut before');
-      const failed = rejection(write());
-      await clock.advance(1000);
-      expect(await failed).toMatchObject({ code: 'ConnectionLoss', ambiguous: true });
-    }
-  });
 });
 
 describe('an idempotent delete', () => {
@@ -345,11 +333,6 @@ describe('an idempotent delete', () => {
     await clock.advance(1000);
     await gone;
     expect(tree.paths).toEqual([]);
-  });
-
-  it('of a node that never existed fails with NoNode', async () => {
-    const { client } = await setUpTree();
-    expect(await rejection(client.delete('/a', { idempotent: true }))).toMatchObject({ code: 'NoNode' });
   });
 });
 

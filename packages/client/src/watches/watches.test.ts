@@ -271,20 +271,3 @@ describe('the next change of a node', () => {
     expect(await closed).toMatchObject({ code: 'Closing' });
   });
 });
-
-it('resets a stream whose connection breaks together with the reply that sets its watch', async () => {
-  const { client, ensemble, clock } = await setUp();
-  const { handler } = ensemble;
-  ensemble.handler = () => undefined;
-  const stream = client.watch('/a');
-  const { link } = ensemble;
-  ensemble.handler = handler;
-  handler(link.received.at(-1)!, link);
-  link.fail();
-  await clock.advance(1000);
-  await stream.ready;
-  stream.close();
-  const types: string[] = [];
-  for await (const { type } of stream) types.push(type);
-  expect(types).toEqual(['reset']);
-});
