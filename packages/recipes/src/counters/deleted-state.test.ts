@@ -1,12 +1,29 @@
-// Ids after an operator has deleted or restored their nodes.
+// Counters and ids after an operator has deleted or restored their nodes.
 
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Stage } from '../testing/stage.ts';
+import { counter } from './counter.ts';
 import { ids } from './ids.ts';
 
 let stage: Stage;
 beforeEach(async () => void (stage = await Stage.open()));
 afterEach(() => stage[Symbol.asyncDispose]());
+
+it.each([0n, 1n])('does not repeat an unanswered addition to %s whose mark was deleted', async (before) => {
+  const total = counter(stage.zk, '/c');
+  if (before > 0n) await total.add(before);
+  stage.server.faults.inject({
+    op: 'set',
+    path: '/c',
+    when: 'afterApply',
+    do: async ({ session }) => {
+      await stage.other.delete('/c/marks');
+      stage.server.dropConnection(session);
+    },
+  });
+  await expect(stage.until(total.add(10n))).rejects.toMatchObject({ ambiguous: true });
+  expect(await total.value()).toBe(before + 10n);
+});
 
 it('continues after its last id when the counter goes back, and warns', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);

@@ -44,6 +44,12 @@ describe('migrations', () => {
     expect((await migrate(stage.zk, 'app', [before, first], { dryRun: true })).steps).toEqual(['000', '001']);
   });
 
+  it('name a record that was deleted', async () => {
+    await migrate(stage.zk, 'app', [first, second]);
+    await stage.other.delete('/migrations/app/meta-0000000000');
+    await expect(migrate(stage.zk, 'app', [first, second])).rejects.toThrow('meta-0000000000 was deleted');
+  });
+
   it('are refused when two steps have one id', async () => {
     await expect(migrate(stage.zk, 'app', [first, second, first])).rejects.toThrow('two steps have the id 001');
   });
