@@ -4,14 +4,14 @@ import { availableParallelism } from 'node:os';
 import * as recipes from '@corral/recipes';
 import { afterAll, expect, test } from 'vitest';
 import * as aliases from '../../packages/recipes/src/aliases.ts';
-import { isFull, seed as firstSeed, sized } from '../harness/tier.ts';
+import { isFull, isLong, seed as firstSeed, sized } from '../harness/tier.ts';
 import { share } from '../simulation/campaign/pool.ts';
 import { Explorer, replayCommand } from './campaign.ts';
 import { scenarios } from './scenarios/all.ts';
 
 const names = Object.keys(scenarios);
-const seeds = sized('INTERLEAVING_SEEDS', { ci: 1, full: 50 });
-const explorers = Array.from({ length: isFull ? Math.min(8, availableParallelism()) : 1 }, () => new Explorer());
+const seeds = sized('INTERLEAVING_SEEDS', { ci: 1, full: 8, long: 50 });
+const explorers = Array.from({ length: isLong ? Math.min(8, availableParallelism()) : 1 }, () => new Explorer());
 const [explorer] = explorers;
 afterAll(() => Promise.all(explorers.map((each) => each[Symbol.asyncDispose]())));
 

@@ -5,7 +5,7 @@ import { isFull, seed as firstSeed, sized } from '../harness/tier.ts';
 import { Explorer, replayCommand } from './campaign.ts';
 import { scenarios } from './scenarios/all.ts';
 
-const seeds = sized('RACE_SEEDS', { ci: 1, full: 4 });
+const seeds = sized('RACE_SEEDS', { ci: 1, full: 1, long: 4 });
 const explorer = new Explorer();
 afterAll(() => explorer[Symbol.asyncDispose]());
 

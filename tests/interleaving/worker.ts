@@ -11,18 +11,6 @@ Error.stackTraceLimit = 0;
 // The first lock would enable async hooks, which change how V8 reports awaits. They must be the same in every run.
 new AsyncLocalStorage().enterWith(true);
 
-// Scenarios use these, which Node 20 lacks.
-Promise.withResolvers ??= <T>() => {
-  const resolvers = {} as PromiseWithResolvers<T>;
-  resolvers.promise = new Promise<T>((resolve, reject) => Object.assign(resolvers, { resolve, reject }));
-  return resolvers;
-};
-Array.fromAsync ??= async <T>(values: AsyncIterable<T>, map = (value: T, _index: number): unknown => value) => {
-  const all: unknown[] = [];
-  for await (const value of values) all.push(await map(value, all.length));
-  return all;
-};
-
 parentPort!.on('message', ({ scenario, race, isSample, seed }: Task) => {
   const exploring = race === undefined ? explore(scenario, seed) : exploreRace(scenario, race, seed, isSample);
   void exploring.then((explored) => parentPort!.postMessage(explored));

@@ -13,7 +13,6 @@ import type { Age } from './age.ts';
 import { ProcessClock, SeededClock, startAt } from './clock.ts';
 import { Network } from './network.ts';
 import { Backups } from './operator/backups.ts';
-import type { Races } from './race.ts';
 import { RunRecord } from './record.ts';
 import { setSizes } from './sizes.ts';
 import type { Variants } from './variants.ts';
@@ -30,7 +29,8 @@ export type Need = 'ensemble' | 'small limits';
 export interface Scenario {
   (run: Run): Promise<void>;
   readonly setUp?: (random: Random, isSmall: boolean) => SetUp;
-  readonly races?: Races;
+  /** The races that it can play, by title. */
+  readonly races?: Readonly<Record<string, { readonly needs?: Need }>>;
 }
 export type Scenarios = Readonly<Record<string, Scenario>>;
 

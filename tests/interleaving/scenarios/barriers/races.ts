@@ -3,6 +3,7 @@
 import type { Client } from '@corral/client';
 import { barrier, doubleBarrier } from '@corral/recipes';
 import type { Entered } from '@corral/recipes';
+import { deferred } from '../../run/promises.ts';
 import { endOf, path } from '../../run/race.ts';
 import type { Race, Races } from '../../run/race.ts';
 
@@ -92,7 +93,7 @@ export const doubleBarrierRaces: Races = {
   },
 
   async 'a round fills before a join'(race) {
-    const filled = Promise.withResolvers<Entered[]>();
+    const filled = deferred<Entered[]>();
     race.before(joining, () => fillRound(race).then(filled.resolve));
     const entering = enter(race.zk);
     const parties = await filled.promise;
@@ -205,7 +206,7 @@ export const doubleBarrierRaces: Races = {
     await fillRound(race);
     const entering = enter(race.zk);
     await race.wait();
-    const partner = Promise.withResolvers<Entered>();
+    const partner = deferred<Entered>();
     race.before({ op: 'children', path: members }, () => {
       partner.resolve(race.rival.deleteTree(path).then(() => enter(race.rival)));
       return race.wait();

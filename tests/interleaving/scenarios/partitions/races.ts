@@ -3,6 +3,7 @@
 import type { Client } from '@corral/client';
 import { lock, partitions } from '@corral/recipes';
 import type { Partition } from '@corral/recipes';
+import { deferred } from '../../run/promises.ts';
 import { endOf, path } from '../../run/race.ts';
 import type { Race, Races } from '../../run/race.ts';
 
@@ -89,7 +90,7 @@ export const partitionRaces: Races = {
   },
 
   async 'a partition returns while its work is stopping'(race) {
-    const stopped = Promise.withResolvers<void>();
+    const stopped = deferred<void>();
     const first = join(race.zk, 'a', ['x'], () => stopped.promise);
     await race.recover();
     if (race.run.pick(true, false)) await race.evict(locks);
