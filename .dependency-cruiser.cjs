@@ -221,8 +221,10 @@ module.exports = {
       name: 'tools-before-the-build',
       comment: 'these run before anything is installed or compiled: they need Node and nothing else',
       severity: 'error',
-      from: { path: '^tools/(setup|npm|build-console|start|ci|test/results|test/inputs)\\.mjs$|^tests/tiers\\.mjs$' },
-      to: { dependencyTypesNot: ['core'], pathNot: '/(tiers|results|inputs|npm)\\.mjs$' },
+      from: {
+        path: '^tools/(setup|npm|build-console|start|ci|test/(results|inputs|arguments|schedule))\\.mjs$|^tests/tiers\\.mjs$',
+      },
+      to: { dependencyTypesNot: ['core'], pathNot: '/(tiers|results|inputs|arguments|schedule|npm)\\.mjs$' },
     },
     ...packageRules,
     ...layerRules,

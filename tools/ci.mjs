@@ -105,8 +105,7 @@ async function runJob(names) {
 function wordsOf(names) {
   // Only the quick tier goes through npm: a second build must not run beside the tests.
   if (names.join() === partsOf('quick').join()) return ['npm', 'test'];
-  const words = parts[names[0]].command ?? ['node', 'tools/test.mjs', ...names.map((name) => `--project=${name}`)];
-  return laneOf(names[0]) === 'computes' ? ['nice', '-n', '5', ...words] : words;
+  return parts[names[0]].command ?? ['node', 'tools/test.mjs', ...names.map((name) => `--project=${name}`)];
 }
 
 /** @param {string[]} names @param {string} why */

@@ -1,7 +1,7 @@
 // Which parts run at the same time. Within a job, vitest schedules the files.
 //
 // The lane `waits` has tests with real processes, which leave the cores idle much of the time. The lane `computes` fills
-// those gaps: its tests use virtual time, so they can run at a low priority. A `guest` emulates one CPU, and times out
+// those gaps: its tests use virtual time, so they keep a core busy. A `guest` emulates one CPU, and times out
 // unless it has a core to itself. Tests that judge real time run `alone`.
 
 import { availableParallelism } from 'node:os';
