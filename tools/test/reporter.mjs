@@ -2,11 +2,18 @@
 
 import { noResult, summaryOf, writeResult } from './results.mjs';
 
-/** @import { TestCase, TestModule, TestSpecification } from 'vitest/node' */
+/** @import { TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node' */
 
 export default class PartReporter {
   /** @type {Map<string, import('./results.mjs').Result & { files: number }>} */
   #parts = new Map();
+  /** @type {Vitest | undefined} */
+  #vitest;
+
+  /** @param {Vitest} vitest */
+  onInit(vitest) {
+    this.#vitest = vitest;
+  }
 
   /** @param {readonly TestSpecification[]} files */
   onTestRunStart(files) {
@@ -19,8 +26,8 @@ export default class PartReporter {
   /** A failure is recorded at once, because the soak's time may be over before the file ends. @param {TestCase} test */
   onTestCaseResult(test) {
     const { state, errors } = test.result();
-    if (state !== 'failed') return;
-    this.#fail(test.module, test.fullName, errors[0]);
+    if (state === 'failed') this.#fail(test.module, test.fullName, errors[0]);
+    this.#recordUnhandledErrors();
   }
 
   /** @param {TestModule} file */
@@ -38,31 +45,40 @@ export default class PartReporter {
     const { cpuSeconds } = /** @type {{ cpuSeconds?: number }} */ (file.meta());
     const seconds = (setupDuration + collectDuration + duration) / 1000;
     part.times.push({ name: file.relativeModuleId, seconds, cpuSeconds });
+    this.#recordUnhandledErrors();
     part.hasEnded = part.times.length === part.files;
     record(file.project.name, part);
   }
 
-  /** @param {readonly TestModule[]} files @param {readonly { message: string, VITEST_TEST_PATH?: string }[]} errors */
-  onTestRunEnd(files, errors) {
-    for (const { message, VITEST_TEST_PATH: path } of errors) {
-      const owner = files.find(({ moduleId }) => moduleId === path)?.project.name;
-      for (const [name, part] of this.#parts) {
-        if (name !== (owner ?? name)) continue;
-        part.failures.push(`${name}: unhandled error: ${message}`);
-        record(name, part);
-      }
-    }
+  /** @param {readonly TestModule[]} files */
+  onTestRunEnd(files) {
+    this.#recordUnhandledErrors();
     const noMatch = { ...noResult(), failures: ['no test file matches'] };
     console.log(summaryOf(files.length === 0 ? [noMatch] : [...this.#parts.values()]));
   }
 
+  /** Vitest reports these only at its end, which an interrupted run does not reach. */
+  #recordUnhandledErrors() {
+    const state = this.#vitest?.state;
+    for (const error of state?.getUnhandledErrors() ?? []) {
+      const { message, VITEST_TEST_PATH: path } = /** @type {Error & { VITEST_TEST_PATH?: string }} */ (error);
+      const owner = state?.getTestModules().find(({ moduleId }) => moduleId === path)?.project.name;
+      for (const name of owner === undefined ? this.#parts.keys() : [owner])
+        this.#add(name, `${name}: unhandled error: ${message}`);
+    }
+  }
+
   /** @param {TestModule} file @param {string} where @param {{ message: string }} [error] */
   #fail(file, where, error) {
-    const part = this.#parts.get(file.project.name);
-    const text = `${file.relativeModuleId}: ${where}: ${error?.message.split('\n')[0]}`;
-    if (part === undefined || part.failures.includes(text)) return;
-    part.failures.push(text);
-    record(file.project.name, part);
+    this.#add(file.project.name, `${file.relativeModuleId}: ${where}: ${error?.message.split('\n')[0]}`);
+  }
+
+  /** @param {string} name @param {string} failure */
+  #add(name, failure) {
+    const part = this.#parts.get(name);
+    if (part === undefined || part.failures.includes(failure)) return;
+    part.failures.push(failure);
+    record(name, part);
   }
 }
 

@@ -1,7 +1,7 @@
 // `.ci/run` reports no pass that it has not seen, and a failure costs one part.
 
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDir } from '../../harness/fixtures.ts';
@@ -30,7 +30,7 @@ function checkout() {
     const [ran, seed] = [/parts: (.*)/, /SEED=(\d+)/].map((pattern) => pattern.exec(stdout)?.[1]);
     return { end: `${status}: ${stdout.trim().split('\n').at(-1)}`, ran, seed, stdout };
   };
-  return { ci, write };
+  return { ci, write, cwd };
 }
 
 test('fails if the build or a part fails, or if a part leaves no result', () => {
@@ -79,4 +79,15 @@ test('a soak draws seeds until a round fails, and does not pass without a test',
   expect(hung.stdout).toContain('fuzz: unfinished');
   expect(hung.end).toBe('1: 0 passed, 1 failed');
   expect(ci('release --minutes 5').end).toBe('2: ');
+});
+
+test('an unhandled error is recorded although vitest is killed before its end', () => {
+  const { write, cwd } = checkout();
+  write('vitest.config.js', "export default { test: { name: 'part', globals: true } };");
+  write('a.test.js', "test('a', () => new Promise((end) => Promise.reject(Error('boom')) && setTimeout(end, 50)));");
+  write('kill.js', "export default class { onTestModuleEnd() { process.kill(process.pid, 'SIGKILL'); } }");
+  const flags = ['--pool=threads', `--reporter=${asset('tools/test/reporter.mjs')}`, '--reporter=./kill.js'];
+  const vitest = [asset('node_modules/vitest/vitest.mjs'), 'run', ...flags];
+  expect(spawnSync(process.execPath, vitest, { cwd, env: { TEST_RESULTS: cwd } }).signal).toBe('SIGKILL');
+  expect(readFileSync(join(cwd, 'part'), 'utf8')).toContain('unhandled error: boom');
 });
