@@ -31,7 +31,7 @@ jobs:
     uses: ./.github/workflows/checks.yml
     with:
       # `.ci/run` would switch to the Node that the executable ships.
-      run: npm test -- packages/ tests/smoke/ tests/integration/
+      run: npm test -- packages/ tests/smoke/ tests/integration/ tests/interleaving/
       node: ${{ matrix.node }}
 
   development:

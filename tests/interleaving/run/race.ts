@@ -54,6 +54,9 @@ export async function endOf(call: Promise<unknown>): Promise<string> {
   }
 }
 
+/** The situation of a race has not come about, which only an event excuses. */
+export class Prevented extends Error {}
+
 export class Race {
   readonly run: Run;
   /** The process whose requests meet the faults. After the events, it is the new one of the aftermath. */
@@ -112,7 +115,7 @@ export class Race {
 
   /** The fault lasts until the race ends. */
   inject({ of = this.a, isOptional = false, ...fault }: Request & Pick<Fault, 'do'>): InjectedFault {
-    if (!this.isExact) throw new Error('an event has prevented the race');
+    if (!this.isExact) throw new Prevented('an event has prevented the race');
     this.onFault?.(fault);
     const injected = this.run.servers.faults.inject({ session: of.zk.session?.id, ...fault } as Fault);
     this.#faults.set(injected, { ...fault, isOptional });
@@ -197,7 +200,7 @@ export class Race {
   /** A call that prepares the race, which ends here if an event makes it fail. */
   async take<T>(work: (options: { signal: AbortSignal }) => Promise<T | null>): Promise<T> {
     const { value, state } = await this.call(work, 300);
-    if (value === undefined || value === null) throw new Error(`a preparation has no result: ${state}`);
+    if (value === undefined || value === null) throw new Prevented(`a preparation has no result: ${state}`);
     return value;
   }
 

@@ -84,6 +84,9 @@ const racesAfter: Readonly<Record<string, Races>> = {
   'partitions.assignments': partitionRaces,
 };
 
+for (const name of Object.keys({ ...racesAfter, ...readOnlyRacesAfter, ...callsAfter }))
+  if (!(name in plain)) throw new Error(`races follow ${name}, which is no scenario`);
+
 function withRaces(name: string): Scenario {
   const races = {
     ...racesAfter[name],

@@ -4,7 +4,8 @@ import { text } from '@corral/client';
 import { queue } from '@corral/recipes';
 import type { ConsumeOptions, Message, Queue, QueueOptions, QueuePutOptions } from '@corral/recipes';
 import type { Actor } from '../../run/actor.ts';
-import type { Race, Races } from '../../run/race.ts';
+import { Prevented } from '../../run/race.ts';
+import type { Race, Races, Script } from '../../run/race.ts';
 import type { Scenario } from '../../run/run.ts';
 import { amidEvents } from '../../run/staging.ts';
 import { keyedPutErrors, promptMs, queuesWith, storedItems, useAfterwards } from './common.ts';
@@ -23,7 +24,7 @@ export const queueOf = ({ zk }: Actor, options: QueueOptions<string> = {}): Queu
 
 export async function putJob({ b }: Race, value: string, options?: QueuePutOptions): Promise<void> {
   const { is } = await b.call('put', () => queueOf(b).put(value, options), keyedPutErrors);
-  if (is !== 'done') throw new Error('a job was not stored');
+  if (is !== 'done') throw new Prevented('a job was not stored');
 }
 
 /** The worker runs until the race ends. */
@@ -48,7 +49,7 @@ export function openLoop(race: Race, actor: Actor, options?: QueueOptions<string
 
 export async function take(race: Race, actor: Actor, loop = openLoop(race, actor)): Promise<Message<string>> {
   const { value: result } = await actor.background('next', () => loop.next());
-  if (result === undefined || result.done === true) throw new Error('a worker got no job');
+  if (result === undefined || result.done === true) throw new Prevented('a worker got no job');
   return result.value;
 }
 
@@ -77,8 +78,20 @@ export function expectItems(race: Race, expected: Record<string, number>, claims
   race.expectEqual(race.run.nodes('/r/taken/').length, claims, rule);
 }
 
+/** These races make their calls through the actors, which take every error that an event explains. */
+function withoutErrors([title, script]: [string, Script]): [string, Script] {
+  const play = (race: Race): Promise<void> =>
+    script(race).catch((error: unknown) => {
+      // A race cannot inspect the tree while the servers are down.
+      const isExcused = error instanceof Prevented || String(error).endsWith('server is down');
+      race.run.check(isExcused, `a race does not throw ${String(error)}`);
+      throw error;
+    });
+  return [title, Object.assign(play, script)];
+}
+
 export const workerRaces = (races: Races): Scenario =>
-  amidEvents(races, async (run) => {
+  amidEvents(Object.fromEntries(Object.entries(races).map(withoutErrors)), async (run) => {
     await run.calm();
     // The queues of the aftermath have one shard. They must cope with all else that an event has left.
     const prefixes = run.hasHadEvent ? ['/r/items-'] : ['/r/items-', '/r/items/', '/r/dead/', '/r/keys/'];
