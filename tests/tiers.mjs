@@ -120,7 +120,7 @@ export const parts = {
   differential: { tiers: ['ci', 'soak'], paths: under('tests/compat', 'differential/ installations/') },
   apache: { tiers: ['ci'], paths: under('tests/compat', 'disk/ bounds/ security/') },
   'apache-mixed': { tiers: ['ci', 'soak'], paths: ['tests/compat/mixed-ensemble/'] },
-  clients: { tiers: ['release'], paths: under('tests/compat', 'clients/ recipes/') },
+  clients: { tiers: ['ci'], paths: under('tests/compat', 'clients/ recipes/') },
   browser: { tiers: ['ci'], paths: ['tests/browser/'] },
   'browser-remote': { tiers: ['release'], paths: ['tests/browser/remote/'] },
   'browser-site': { tiers: ['release'], paths: under('tests/browser', 'site. api-pages.'), reads: docs },
@@ -167,7 +167,7 @@ export const parts = {
   'timing-recipes': { tiers: ['soak'], lane: 'alone', paths: under('tests/faults', 'soak/ queue/') },
   // The explorer gives its simulator one minute, in which a test lets it run to its limit of events.
   'browser-explorer': { tiers: ['release'], lane: 'alone', paths: ['tests/browser/explorer.'] },
-  limits: { tiers: ['release'], lane: 'alone', paths: ['tests/fuzz/limits/'] },
+  limits: { tiers: ['ci'], lane: 'alone', paths: ['tests/fuzz/limits/'] },
   memory: { tiers: ['soak'], lane: 'alone', paths: under('tests/faults', 'full-tree. leak.') },
   'apache-aged': { tiers: ['soak'], lane: 'alone', paths: ['tests/compat/aged/'] },
   // A corrupt greeting can make a server connect to any address.

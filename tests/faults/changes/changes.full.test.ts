@@ -131,9 +131,7 @@ test(`every reader gets exactly the committed changes, or is told of the gap (SE
   await zk.multi().create('/a', '').create('/ab', '').commit();
   await zk.close();
   expected.push('create /a');
-  const left = Array.from({ length: sized('CHANGE_ROUNDS', { ci: 1, full: 1, long: 4 }) }, () =>
-    Object.keys(faults),
-  ).flat();
+  const left = Array.from({ length: sized('CHANGE_ROUNDS', { ci: 1, full: 4 }) }, () => Object.keys(faults)).flat();
   while (left.length > 0) {
     const [name] = left.splice(random.below(left.length), 1);
     await step(name, async () => {
