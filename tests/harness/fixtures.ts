@@ -1,14 +1,13 @@
 // Servers and directories that live as long as the current test. A test that fails keeps their files.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { Ensemble } from './ensemble.ts';
 import type { EnsembleOptions, Members } from './ensemble.ts';
 import { messageOf } from './errors.ts';
 import { Server } from './server.ts';
 import type { ServerOptions } from './server.ts';
+
+export { tempDir } from './scoped.ts';
 
 function closeAfterTest<T extends Server | Ensemble>(resource: T): T {
   onTestFinished(({ task }) => resource.close({ keep: task.result?.state === 'fail' }));
@@ -41,12 +40,6 @@ export async function startAs(role: Role, options?: ServerOptions): Promise<Serv
   const ensemble = await startEnsemble(4, { ...options, observersFrom: 4, portInLine: true });
   const leader = await ensemble.whole();
   return { leader, follower: ensemble.others(leader)[0], observer: ensemble.member(4) }[role];
-}
-
-export function tempDir(): string {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
-  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  return dir;
 }
 
 /** One stage of a long scenario. Its name appears in the failure. */

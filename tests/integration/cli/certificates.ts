@@ -1,10 +1,10 @@
 // A certificate authority of any age, and a server that uses it, for one test.
 
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAuthority, issue, keyStoreOf, revocationList } from '@corral/server/authority';
 import { onTestFinished } from 'vitest';
+import { tempDir } from '../../harness/scoped.ts';
 import { started } from '../server/security/fixtures.ts';
 import { runLine } from './corral.ts';
 import type { Ran } from './corral.ts';
@@ -14,8 +14,7 @@ const ageDays = 1000;
 
 /** The CA and each holder's certificate are 1,000 days old, and have the given number of days left. */
 export async function agedAuthority(caDaysLeft: number, holders: Readonly<Record<string, number>>) {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-expiry-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const file = (name: string): string => join(dir, name);
   const then = Date.now() - (ageDays - 0.5) * dayMs;
   const authority = await createAuthority(ageDays + caDaysLeft, then);

@@ -1,16 +1,13 @@
 // The transport on a real socket.
 
-import { once } from 'node:events';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { tcpTransport } from '../../../packages/client/src/transport/tcp.ts';
+import { listenOnPort } from '../../harness/scoped.ts';
 
 it('received bytes are not overwritten by later reads', async () => {
   const echo = createServer((socket) => socket.on('error', () => undefined).pipe(socket));
-  onTestFinished(() => void echo.close());
-  await once(echo.listen(0, '127.0.0.1'), 'listening');
-  const target = { host: 'localhost', address: '127.0.0.1', port: (echo.address() as AddressInfo).port };
+  const target = { host: 'localhost', address: '127.0.0.1', port: await listenOnPort(echo) };
   const chunks: Uint8Array[] = [];
   await new Promise<void>((resolve, reject) => {
     const link = tcpTransport().open(target, {

@@ -111,6 +111,12 @@ async function play(
   expect(ensemble.watchers()).toEqual([]);
 }
 
+const playPlans = (scenario: Parameters<typeof play>[1]): Promise<void> =>
+  fc.assert(
+    fc.asyncProperty(plans, (plan) => play(plan, scenario)),
+    runs,
+  );
+
 /** Retries the work after the errors that faults cause. */
 async function untilDone(work: () => Promise<void>): Promise<void> {
   for (;;) {
@@ -148,10 +154,7 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         expect(tokens).toHaveLength(contenders);
         expect(tokens).toEqual(tokens.toSorted(ascending));
       };
-      await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
-        runs,
-      );
+      await playPlans(scenario);
     },
     testTimeoutMs,
   );
@@ -175,10 +178,7 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         for (const { by } of steps.toSorted((a, b) => ascending(a.zxid, b.zxid))) most = Math.max(most, (out += by));
         expect([steps.length, out, most]).toEqual([2 * contenders, 0, 3]);
       };
-      await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
-        runs,
-      );
+      await playPlans(scenario);
     },
     testTimeoutMs,
   );
@@ -224,10 +224,7 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
           [],
         ]);
       };
-      await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
-        runs,
-      );
+      await playPlans(scenario);
     },
     testTimeoutMs,
   );
@@ -255,10 +252,7 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         expect(new Set(results).size).toBe(results.length);
         expect(BigInt(results.length) <= value && value <= BigInt(results.length) + inDoubt).toBe(true);
       };
-      await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
-        runs,
-      );
+      await playPlans(scenario);
     },
     testTimeoutMs,
   );

@@ -1,13 +1,13 @@
 // A server as a whole, inside this process: sessions and data over a restart, limits, and failures of the disk.
 
-import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { errorCodes } from '@corral/protocol';
 import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
 import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
 import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import { tempDir } from '../../harness/scoped.ts';
 import { ByteStream } from '../../harness/wire/stream.ts';
 import { connectRequest } from '../../harness/wire/wire.ts';
 import { WireClient, openAcl } from './wire.ts';
@@ -16,13 +16,12 @@ let dataDir: string;
 let running: RunningServer[] = [];
 
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'corral-server-'));
+  dataDir = tempDir();
 });
 
 afterEach(async () => {
   await Promise.all(running.map((server) => server.stop()));
   running = [];
-  rmSync(dataDir, { recursive: true, force: true });
 });
 
 async function start(settings: FlatSettings = {}): Promise<RunningServer> {

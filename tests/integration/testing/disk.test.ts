@@ -1,16 +1,15 @@
 // Test servers with real files and sockets.
 
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startEnsemble, startServer } from '../../../packages/testing/src/index.ts';
-import { tempDir } from '../../harness/fixtures.ts';
+import { tempDir } from '../../harness/scoped.ts';
 
 describe('a server with files', () => {
   it('removes its temporary data directory on close', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'corral-own-'));
+    const directory = tempDir();
     const before = process.env['TMPDIR'];
     process.env['TMPDIR'] = directory;
     const server = await startServer({ storage: 'tmp', tcp: true });
@@ -24,11 +23,10 @@ describe('a server with files', () => {
     expect(readdirSync(directory)).toEqual([]);
     if (before === undefined) delete process.env['TMPDIR'];
     else process.env['TMPDIR'] = before;
-    rmSync(directory, { recursive: true });
   });
 
   it('keeps its data in the given directory', async () => {
-    const storage = mkdtempSync(join(tmpdir(), 'corral-kept-'));
+    const storage = tempDir();
     for (const round of [1, 2]) {
       await using server = await startServer({ storage });
       await using zk = await server.connect();
@@ -36,7 +34,6 @@ describe('a server with files', () => {
       expect(Object.keys(server.dump())).toHaveLength(round);
     }
     expect(existsSync(join(storage, 'version-2'))).toBe(true);
-    rmSync(storage, { recursive: true });
   });
 
   it('supports faults, session expiry and wiping, as in memory', async () => {
@@ -55,7 +52,7 @@ describe('a server with files', () => {
   });
 
   it('keeps what it acknowledged when it is killed, and leaves its files as they were at that moment', async () => {
-    const storage = mkdtempSync(join(tmpdir(), 'corral-killed-'));
+    const storage = tempDir();
     await using server = await startServer({ storage });
     await using zk = await server.connect();
     await zk.create('/a', 'kept');
@@ -75,7 +72,6 @@ describe('a server with files', () => {
     await server.kill();
     await server.restart({ wipe: true });
     expect(server.dump()).toEqual({});
-    rmSync(storage, { recursive: true });
   });
 
   it('does not wipe the directory that an earlier release took its path for', async () => {

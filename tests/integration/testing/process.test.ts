@@ -8,6 +8,8 @@ import { expect, it } from 'vitest';
 
 const run = promisify(execFile);
 const here = fileURLToPath(new URL('.', import.meta.url));
+const evaluate = (program: string) =>
+  run(process.execPath, ['--input-type=module', '--eval', program], { cwd: here, timeout: 300_000 });
 
 it('the hooks for node:test start and end servers', async () => {
   const { stdout } = await run(process.execPath, ['--test', '--test-reporter=tap', `${here}node-test-sample.mjs`]);
@@ -20,7 +22,7 @@ it('a process exits although its servers are still open', async () => {
     await startServer({ tcp: true });
     await startEnsemble({ tcp: true });
     console.log('done');`;
-  const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: here });
+  const { stdout } = await evaluate(program);
   expect(stdout).toBe('done\n');
 });
 
@@ -31,10 +33,7 @@ it('a process ends when its ensemble with files is closed', async () => {
     await ensemble.connect();
     await ensemble.close();
     console.log('done');`;
-  const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], {
-    cwd: here,
-    timeout: 300_000,
-  });
+  const { stdout } = await evaluate(program);
   expect(stdout).toBe('done\n');
 });
 
@@ -46,10 +45,7 @@ it('a process exits although a client made with clientOptions is still open', as
     await connect(server.address, server.clientOptions);
     await server.close();
     console.log('done');`;
-  const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], {
-    cwd: here,
-    timeout: 300_000,
-  });
+  const { stdout } = await evaluate(program);
   expect(stdout).toBe('done\n');
 });
 
@@ -65,7 +61,7 @@ it('an ensemble in memory loads neither the simulator nor the sockets and files 
     session.post('Debugger.enable');
     session.disconnect();
     console.log(scripts.join(' '));`;
-  const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: here });
+  const { stdout } = await evaluate(program);
   const loaded = stdout.trim().split(' ');
   expect(loaded.filter((url) => url.endsWith('/core/dist/engine/member.js'))).toHaveLength(1);
   const unwanted = /\/(sim|server)\/dist\/(index|host\/host)\.js$|\/server\/dist\/(storage|http|four-letter|metrics)\//;

@@ -3,12 +3,12 @@
 import { existsSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { createHash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
-import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { listening } from '../../../harness/scoped.ts';
 import { Scene, failing, moment } from '../backups.ts';
 import { virtualTime } from '../virtual-time.ts';
 import { hashOf, recordsIn } from '../../../../packages/cli/src/commands/backup/objects.ts';
@@ -38,9 +38,7 @@ const unpacked = (file: string): Buffer => gunzipSync(readFileSync(file));
 
 async function listen(answer: (request: IncomingMessage, response: ServerResponse) => unknown): Promise<string> {
   const server = createServer((request, response) => void answer(request, response));
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => server.close().closeAllConnections());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return await listening(server);
 }
 
 describe('a segment', () => {

@@ -1,19 +1,17 @@
 // `cluster status` against a server that answers later than its default timeout.
 
-import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
+import { listening } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
 
 async function listen(accept: (socket: Socket) => void): Promise<string> {
   const server = createServer((socket) => accept(socket.on('error', () => undefined)));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return await listening(server);
 }
 
 /** A proxy that delays its first connection. */

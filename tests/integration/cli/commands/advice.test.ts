@@ -1,16 +1,13 @@
 // A common mistake fails with advice on what to type instead.
 
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import type { Server } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
 import { localCredentials } from '@corral/server/authority';
-import { expect, it, onTestFinished } from 'vitest';
-import { tempDir } from '../../../harness/fixtures.ts';
+import { expect, it } from 'vitest';
+import { listening, tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
@@ -19,12 +16,6 @@ async function failure(line: string): Promise<string> {
   const { code, out, err } = await corral(line.split(' '));
   expect(code, line).not.toBe(0);
   return out + err;
-}
-
-async function listening(server: Server): Promise<string> {
-  onTestFinished(() => server.close().closeAllConnections());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 it.each(['diff FILE FILE', 'diff /zookeeper FILE', 'sync FILE /to', 'export FILE', 'du FILE'])(

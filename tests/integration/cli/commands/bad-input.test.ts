@@ -1,11 +1,11 @@
 // A command that refuses its input has changed nothing, and its dry run refuses the same input.
 
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { connect } from '@corral/client';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parseTreeSource } from '../../../../packages/cli/src/transfer/tree-source.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer({ enforceQuota: true, extendedTypesEnabled: false });
@@ -244,8 +244,7 @@ it.each(['set @ "open', 'set @ "a"0', 'set @ retry 0 times', 'delete @ any more'
 });
 
 async function saved(content: File): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), 'corral-input-'));
-  onTestFinished(() => rm(dir, { recursive: true }));
+  const dir = tempDir();
   await writeFile(join(dir, 'file'), content);
   return join(dir, 'file');
 }

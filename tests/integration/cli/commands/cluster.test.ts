@@ -1,40 +1,13 @@
 // corral cluster against a standalone server. Unit tests cover the quorum arithmetic, and process tests real
 // reconfigurations.
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { startServer } from '@corral/server';
-import type { RunningServer } from '@corral/server';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { run } from '../../../../packages/cli/src/run.ts';
+import { expect, it } from 'vitest';
+import { corralBesideServer } from '../corral.ts';
 
-let dataDir = '';
-let server: RunningServer;
-beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), 'corral-cluster-'));
-  server = await startServer({ clientPort: 0, dataDir });
-});
-afterAll(async () => {
-  await server.stop();
-  await rm(dataDir, { recursive: true, force: true });
-});
-
-async function cluster(line: string, port = server.port): Promise<{ code: number; out: string; err: string }> {
-  let out = '';
-  let err = '';
-  const code = await run(['cluster', ...line.split(' ').filter((word) => word !== ''), '-s', `127.0.0.1:${port}`], {
-    env: {},
-    stdout: { write: (text) => (out += String(text)) },
-    stderr: { write: (text) => (err += text) },
-    stdin: Object.assign(Readable.from([]) as AsyncIterable<string>, { isTTY: false }),
-    readFile: () => Promise.resolve(Buffer.from('server.1=a:2888:3888\ntickTime=2000\n')),
-    interrupted: () => new AbortController().signal,
-    written: () => Promise.resolve(),
-  });
-  return { code, out, err };
-}
+const corral = corralBesideServer();
+const files = { file: 'server.1=a:2888:3888\ntickTime=2000\n' };
+const cluster = (line: string, port = corral.port) =>
+  corral(['cluster', ...line.split(' '), '-s', `127.0.0.1:${port}`], { files });
 
 it('status of a standalone server succeeds', async () => {
   expect(await cluster('status')).toMatchObject({ code: 0, out: expect.stringMatching(/standalone +serving/) });

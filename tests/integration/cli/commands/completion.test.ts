@@ -2,13 +2,13 @@
 // calls the function as readline does.
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { freePort } from '../../../harness/ports.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { virtualTime } from '../virtual-time.ts';
 
@@ -24,8 +24,7 @@ async function offered(
   line: string,
   names: readonly string[],
 ): Promise<{ words: string[]; asked: string; ran: boolean }> {
-  const directory = mkdtempSync(join(tmpdir(), 'corral-tab-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = tempDir();
   writeFileSync(join(directory, 'names'), names.map((name) => `${name}\n`).join(''));
   writeFileSync(join(directory, 'corral'), `#!/bin/sh\nprintf '%s|' "$@" > asked\ncat names\n`);
   chmodSync(join(directory, 'corral'), 0o755);

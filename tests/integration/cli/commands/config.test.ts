@@ -2,24 +2,22 @@
 // tests/integration/server/autopsy.test.ts runs them on an ensemble.
 
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onOwnClock } from '@corral/api';
 import type { SessionView } from '@corral/api';
 import { connect } from '@corral/client';
 import { fourLetterWord } from '@corral/server/cluster';
 import type { Answer, Port } from '@corral/server/cluster';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { adminIn } from '../../../../packages/cli/src/admin-client/reported-admin.ts';
 import { checkGuessedAdmin } from '../../../../packages/cli/src/admin-client/servers.ts';
 import { hex } from '../../../../packages/cli/src/lib/output.ts';
+import { listenOnPort, suiteDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'corral-config-'));
+const dir = suiteDir();
 const auditFile = join(dir, 'audit.log');
 const digest = createHash('sha1').update('root:hidden').digest('base64');
 const corral = corralBesideServer({
@@ -46,7 +44,6 @@ beforeAll(async () => {
   await client.setAcl('/', [{ scheme: 'world', id: 'anyone', perms: 1 }], { version: 'any' });
   await client.close();
 });
-afterAll(() => rmSync(dir, { recursive: true }));
 
 it('get shows values and what a change needs, but no secret', async () => {
   const { out } = await anonymous('config get tickTime budget.* DigestAuthenticationProvider.superDigest');
@@ -152,9 +149,7 @@ it('a guessed AdminServer is refused when it belongs to another server on that h
   const host = '127.0.0.1';
   let ports: object = { client_port: 2181 };
   const admin = createServer((_, response) => response.end(JSON.stringify(ports)));
-  onTestFinished(() => void admin.close());
-  await once(admin.listen(0, host), 'listening');
-  const guessed = { host, port: (admin.address() as AddressInfo).port };
+  const guessed = { host, port: await listenOnPort(admin) };
   const check = (...named: Port[]) => checkGuessedAdmin(guessed, named, 300_000);
   await expect(check({ host, port: 2182 })).rejects.toThrow('a server with the client port 2181');
   await expect(check({ host, port: 2182 }, { host, port: 2181 })).resolves.toBe(true);

@@ -2,21 +2,17 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, open, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { open, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { suiteDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 
 const corral = corralBesideServer();
-let directory = '';
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'corral-coordinate-'));
-});
-afterAll(() => rm(directory, { recursive: true, force: true }));
+const directory = suiteDir();
 
 /** Children report through files, because they inherit the stdout of the test runner. */
 const note = (name: string): string => join(directory, name);

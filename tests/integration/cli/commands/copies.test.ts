@@ -1,10 +1,10 @@
 // A copy is either exact or fails: nested subtrees, ephemeral nodes, edited files and out-of-range numbers.
 
-import { chmod, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { suiteDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { writeAtomically } from '../../../../packages/cli/src/lib/atomic-file.ts';
 
@@ -14,11 +14,7 @@ const corral = corralBesideServer({
   'admin.serverPort': 0,
   extendedTypesEnabled: true,
 });
-let directory = '';
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'corral-copies-'));
-});
-afterAll(() => rm(directory, { recursive: true, force: true }));
+const directory = suiteDir();
 
 const refused = (words: string) => ({ code: 2, err: expect.stringContaining(words) as string });
 const inFile = (...nodes: readonly object[]) => ({ files: { file: JSON.stringify({ corral: 1, root: '/', nodes }) } });

@@ -1,11 +1,11 @@
 // Commands on whole data directories: import-zk, purge, doctor --fix.
 
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { startServer } from '@corral/server';
+import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
@@ -14,10 +14,9 @@ const healthy = path.join(golden, 'apache-3.8.0-standalone');
 let directory: string;
 let data: string;
 beforeEach(() => {
-  directory = fs.mkdtempSync(path.join(tmpdir(), 'corral-dirs-'));
+  directory = tempDir();
   data = path.join(directory, 'data');
 });
-afterEach(() => fs.rmSync(directory, { recursive: true, force: true }));
 
 const contentOf = (dir: string): [string, string][] =>
   fs

@@ -1,7 +1,7 @@
-import { once } from 'node:events';
 import { createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Socket } from 'node:net';
+import { describe, expect, it } from 'vitest';
+import { listenOnPort } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
@@ -11,9 +11,7 @@ const health = (port: number, ...args: string[]) =>
 /** A port on which a program answers as `answer` does. */
 async function portOf(answer: (socket: Socket) => unknown): Promise<number> {
   const server = createServer((socket) => socket.on('error', () => undefined).once('data', () => answer(socket)));
-  onTestFinished(() => void server.close());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return (server.address() as AddressInfo).port;
+  return await listenOnPort(server);
 }
 
 const notServing = 'This ZooKeeper instance is not currently serving requests\n';

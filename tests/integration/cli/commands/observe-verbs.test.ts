@@ -2,10 +2,9 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { connect as connectTo, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -14,6 +13,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findings } from '@corral/server/cluster';
 import { runKey } from '../../../../packages/cli/src/commands/dev/keys.ts';
 import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { virtualTime } from '../virtual-time.ts';
 import { corral as bin } from '../../../harness/places.ts';
@@ -241,8 +241,7 @@ describe('corral watch --exec', () => {
 
 describe('corral context', () => {
   it('saves connections without passwords, readable only by the owner', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'corral-contexts-'));
-    onTestFinished(() => rm(directory, { recursive: true }));
+    const directory = tempDir();
     const CORRAL_CONFIG = join(directory, 'contexts.json');
     const env = { CORRAL_CONFIG };
     const here = `127.0.0.1:${corral.port}`;

@@ -1,11 +1,9 @@
 // A command that is refused fails and says so, and its advice keeps the connection.
 
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import type { RequestListener } from 'node:http';
 import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import type { Command } from 'commander';
@@ -14,6 +12,7 @@ import { askAsReader } from '../../../../packages/cli/src/admin-client/reader-lo
 import { flagsForServers, withConnection } from '../../../../packages/cli/src/connection/advice.ts';
 import type { Context } from '../../../../packages/cli/src/lib/context.ts';
 import { makeProgram } from '../../../../packages/cli/src/run.ts';
+import { listening } from '../../../harness/scoped.ts';
 import * as f from '../../server/security/fixtures.ts';
 import { opened } from '../../server/security/remote-admin.ts';
 import { corralBesideServer, runLine } from '../corral.ts';
@@ -22,12 +21,6 @@ import type { Ran } from '../corral.ts';
 const corral = corralBesideServer({ ...f.adminPort, '4lw.commands.whitelist': 'srvr,vote' });
 const run = (line: string): Promise<Ran> => corral(line.split(' '));
 const ownAdmin = (): string => new URL(corral.server.adminUrls[0]).host;
-
-async function listening(server: Server): Promise<string> {
-  onTestFinished(() => void server.close());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
 
 const adminPort = (listener: RequestListener): Promise<string> => listening(createHttpServer(listener));
 const clientPort = (answer: string, byWord: Record<string, string> = {}): Promise<string> =>

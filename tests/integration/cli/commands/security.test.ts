@@ -1,18 +1,17 @@
 // The guide "Secure it" runs the ordinary use of these commands against a server. This file has the rest.
 
 import { createPrivateKey } from 'node:crypto';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdtempSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { startServer } from '@corral/server';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
+import { suiteDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import type { Ran } from '../corral.ts';
 
 const corral = corralBesideServer();
-const root = mkdtempSync(join(tmpdir(), 'corral-certs-'));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = suiteDir();
 
 async function authority() {
   const dir = mkdtempSync(join(root, 'd'));

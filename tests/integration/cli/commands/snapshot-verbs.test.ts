@@ -1,11 +1,10 @@
 // Snapshots of a running server: saved, compared with what came later, restored whole and in part.
 
-import { mkdir, mkdtemp, readFile, readdir, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { listening, suiteDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import type { Ran } from '../corral.ts';
 
@@ -16,11 +15,7 @@ const corral = corralBesideServer({
   'admin.rateLimiterIntervalInMS': 0,
   extendedTypesEnabled: true,
 });
-let directory = '';
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'corral-snapshots-'));
-});
-afterAll(() => rm(directory, { recursive: true, force: true }));
+const directory = suiteDir();
 
 const admin = (): string[] => ['--admin', new URL(corral.server.adminUrls[0]).host];
 const save = async (): Promise<string> => (await corral(['snapshot', 'save', directory, ...admin()])).out.trim();
@@ -50,9 +45,7 @@ describe('corral snapshot', () => {
     const nowhere = await corral(['snapshot', 'save', `${join(directory, 'none')}/`, ...admin()]);
     expect(nowhere).toMatchObject({ code: 2, err: expect.stringContaining('create it first') as string });
     const strict = createServer((_, response) => response.writeHead(429).end('{"error":"Rate limit exceeded"}'));
-    await new Promise<void>((resolve) => strict.listen(0, '127.0.0.1', resolve));
-    onTestFinished(() => void strict.close());
-    const at = `127.0.0.1:${(strict.address() as AddressInfo).port}`;
+    const at = await listening(strict);
     const { err } = await corral(['snapshot', 'save', directory, '--admin', at]);
     expect(err).toContain('admin.rateLimiterIntervalInMS');
   });
@@ -124,9 +117,7 @@ describe('corral snapshot', () => {
         response.writeHead(200, reported === undefined ? {} : { last_zxid: reported });
         response.end(genuine);
       });
-      await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-      onTestFinished(() => void server.close());
-      const at = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const at = await listening(server);
       const { code, err } = await corral(['snapshot', 'save', into, '--admin', at]);
       expect({ reported, code, err }).toMatchObject({ code: 1, err: expect.stringContaining('not a zxid') as string });
     }
@@ -136,9 +127,7 @@ describe('corral snapshot', () => {
 
   it('asks no second member while the first is up and still writes its snapshot', async () => {
     const slow = createServer(({ url }, response) => void (url!.endsWith('ruok') && response.end('{"error":null}')));
-    await new Promise<void>((done) => slow.listen(0, '127.0.0.1', done));
-    onTestFinished(() => void slow.close().closeAllConnections());
-    const both = `127.0.0.1:${(slow.address() as AddressInfo).port},${admin()[1]}`;
+    const both = `${await listening(slow)},${admin()[1]}`;
     const { code, err } = await corral(['snapshot', 'save', directory, '--admin', both, '--timeout', '3s']);
     expect([code, err]).toEqual([3, expect.stringContaining('raise --timeout')]);
   });

@@ -5,12 +5,11 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { constants } from 'node:os';
 import { connect } from '@corral/client';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { listenOnPort, tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
-import { tempDir } from '../../../harness/fixtures.ts';
 import { asset, corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 import { sampled } from '../../../harness/tier.ts';
@@ -243,10 +242,8 @@ it('edit keeps the draft of a terminated editor, and does not write it', async (
 });
 
 it.each(['SIGHUP', 'SIGTERM'] as const)('snapshot restore finishes its upload after %s', async (signal) => {
-  const admin = createServer().listen(0, '127.0.0.1');
-  onTestFinished(() => void admin.close());
-  await once(admin, 'listening');
-  const { port } = admin.address() as AddressInfo;
+  const admin = createServer();
+  const port = await listenOnPort(admin);
   const file = asset('packages/server/test-data/golden/apache-3.8.0-standalone/version-2/snapshot.0');
   const running = start(['snapshot', 'restore', file, '-y', '--admin', `127.0.0.1:${port}`]);
   admin.on('request', (request, response) => {

@@ -1,16 +1,14 @@
 // The option --html of `corral sim` and `corral trace`.
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
+import { listening, suiteDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
-const directory = mkdtempSync(join(tmpdir(), 'corral-html-'));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = suiteDir();
 
 const files = { failing: '# A story.\nboot A B C\nelect C\nexpect x=1 in A\n' };
 
@@ -31,10 +29,8 @@ it('draws the commit trace from an AdminServer', async () => {
   const prepare = { proposed_by: 1, at: 1 };
   const answer = { zxid: '0x1', asked_server: 1, prepare, accept: [{ ...step, accepted_by: 2 }], decide: step };
   const admin = createServer((_, response) => response.end(JSON.stringify(answer)));
-  await new Promise<void>((listening) => admin.listen(0, '127.0.0.1', listening));
-  onTestFinished(() => void admin.close());
   const page = join(directory, 'trace.html');
-  const address = `127.0.0.1:${(admin.address() as AddressInfo).port}`;
+  const address = await listening(admin);
   await corral(['create', '/<b>']);
   expect((await corral(['trace', '/<b>', '--admin', address, '--html', page])).code).toBe(0);
   expect(readFileSync(page, 'utf8')).toMatch(/write of \/&#60;b&#62;[^]*step prepare[^]*step accept[^]*step decide/);

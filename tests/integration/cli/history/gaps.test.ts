@@ -1,15 +1,14 @@
 // For each kind of gap, all five readers of the log name the same one, and a backup that succeeds can be restored.
 
-import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { logFilesIn, snapshotsIn } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { cachesOf } from '../../../../packages/server/src/status/committed-log.ts';
 import { freePorts } from '../../../harness/ports.ts';
+import { listening } from '../../../harness/scoped.ts';
 import { Scene } from '../backups.ts';
 
 type Gap = Record<'after' | 'upTo' | 'reason', string>;
@@ -199,9 +198,7 @@ it.each(['before a response', 'in a response'])('the CLI repeats reads whose con
       else response.end(bytes);
     });
   });
-  await once(relay.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => relay.close().closeAllConnections());
-  const admin = `--admin=127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  const admin = `--admin=${await listening(relay)}`;
   expect(await scene.corral(['get', '/value', '--at', 'now', admin])).toMatchObject({
     code: 0,
     out: expect.stringContaining('first') as string,

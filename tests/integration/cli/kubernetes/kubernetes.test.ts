@@ -1,14 +1,14 @@
 // The decisions of the chart's commands. tests/packaging/chart runs them with real servers.
 
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { connect, digestMd5 } from '@corral/client';
 import { loadConfig, startServer } from '@corral/server';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corral as command } from '../../../harness/places.ts';
 import { run } from '../../../harness/process.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { membersIn } from '../../../../packages/cli/src/commands/kubernetes/mounted.ts';
 import { askPeer, serveState } from '../../../../packages/cli/src/commands/kubernetes/peers.ts';
@@ -29,11 +29,10 @@ function put(files: Readonly<Record<string, string>>): void {
 const listOf = (count: number) => ({ 'etc/members': lines(count).join('\n'), 'etc/founders': lines(count).join('\n') });
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'corral-pod-'));
+  root = tempDir();
   mkdirSync(at('keys'));
   put({ 'etc/zoo.cfg': 'clientPort=2181\n', 'etc/super-password': 'secret', ...listOf(3) });
 });
-afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 describe('the start of a pod', () => {
   const prepared = (ip = '10.0.0.1') =>

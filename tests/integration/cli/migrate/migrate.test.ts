@@ -1,10 +1,10 @@
 // The checks of `corral migrate` on synthetic ensembles. tests/packaging/migrate migrates real ones.
 
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { reviewLines } from '@corral/server';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { connectionsOf } from '../../../../packages/cli/src/admin-client/connections.ts';
+import { listenOnPort } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { clients, differences, unknowns } from '../../../../packages/cli/src/commands/migrate/findings.ts';
 import type { Facts, Member } from '../../../../packages/cli/src/commands/migrate/ensemble-status.ts';
@@ -133,9 +133,7 @@ describe('the findings', () => {
 describe('an AdminServer', () => {
   async function detailsFrom(answer: object) {
     const server = createServer((_, response) => response.end(JSON.stringify(answer)));
-    await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-    onTestFinished(() => void server.close());
-    const admins = [{ host: '127.0.0.1', port: (server.address() as AddressInfo).port }];
+    const admins = [{ host: '127.0.0.1', port: await listenOnPort(server) }];
     return askDetails({ id: 1, endpoint: { host: '127.0.0.1', port: 1 }, admins, queryMs: 30_000, adminMs: 30_000 });
   }
   const own = { server_id: 1, client_port: 1, 'zookeeper.ssl.keyStore.password': 'hush', 'zookeeper.myToken': 'hush' };

@@ -1,13 +1,12 @@
 // Each kind of advice in a refusal, followed literally, leads to a server with the settings of the one that it replaces.
 
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { apacheOn } from '../../../../packages/cli/src/installation/inspect.ts';
+import { listenOnPort } from '../../../harness/scoped.ts';
 import { cwd, doctor, mainClass, put, runApache, server, useInstallation, zkServer } from './installation.ts';
 
 useInstallation();
@@ -136,12 +135,10 @@ describe('beside a running ZooKeeper', () => {
     ['3.5.9', 'sessionRequireClientSASLAuth=true', 'sessionRequireClientSASLAuth'],
     ['3.9.5-corral', 'requireClientAuthScheme=sasl', undefined],
   ])('of version %s with %j, the doctor objects to %s', async (version, lines, key) => {
-    const old = createServer((socket) => socket.resume().end(`Zookeeper version: ${version}\n`)).listen(0, '127.0.0.1');
-    onTestFinished(() => void old.close());
-    await once(old, 'listening');
+    const old = createServer((socket) => socket.resume().end(`Zookeeper version: ${version}\n`));
     put('jaas', 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };');
     put('conf/java.env', `export JDK_JAVA_OPTIONS='"-Djava.security.auth.login.config=${cwd}/jaas"'`);
-    append('conf/zoo.cfg', `clientPortAddress=127.0.0.1\nclientPort=${(old.address() as AddressInfo).port}\n${lines}`);
+    append('conf/zoo.cfg', `clientPortAddress=127.0.0.1\nclientPort=${await listenOnPort(old)}\n${lines}`);
     await zkServer();
     expect(/: ([\w.]+)=.*Remove the key/.exec(await problems())?.[1]).toBe(key);
     if (key !== undefined) removeLines('conf/zoo.cfg', key);

@@ -1,43 +1,22 @@
 // The zkCli shell against an in-process server. tests/compat/clients/shell compares its output with zkCli's.
 
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { startServer } from '@corral/server';
-import type { RunningServer } from '@corral/server';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { complete, dateText, hexDump, parseAcl, parseOptions, pathComplaint, tokens } from '@corral/shell';
 import { run } from '../../../../packages/cli/src/run.ts';
 import { ClientLink } from '../../../../packages/cli/src/commands/zkcli/link.ts';
-import { shippedTimeouts } from '../../../harness/server.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { until } from '../../../harness/wait.ts';
+import { corralBesideServer, runLine } from '../corral.ts';
 
-let dataDir = '';
-let server: RunningServer | undefined;
-beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), 'corral-shell-'));
-  server = await startServer({ clientPort: 0, dataDir, ...shippedTimeouts });
-});
-afterAll(async () => {
-  await server?.stop();
-  await rm(dataDir, { recursive: true, force: true });
-});
+const corral = corralBesideServer();
 
 async function shell(args: readonly string[], typed: readonly string[] = []) {
-  let [out, err] = ['', ''];
-  async function* stdin() {
-    yield Promise.resolve(typed.map((line) => `${line}\n`).join(''));
-  }
-  const code = await run(['cli', '-server', `127.0.0.1:${server!.port}`, '-waitforconnection', ...args], {
-    env: {},
-    stdout: { write: (text) => (out += Buffer.from(text as string).toString()) },
-    stderr: { write: (text) => (err += text) },
-    stdin: stdin(),
-    readFile: () => Promise.reject(new Error('no files here')),
-    interrupted: () => new AbortController().signal,
-    written: () => Promise.resolve(),
-  });
+  const stdin = typed.map((line) => `${line}\n`).join('');
+  const words = ['cli', '-server', `127.0.0.1:${corral.port}`, '-waitforconnection', ...args];
+  const { code, out, err } = await runLine(words, { stdin }, {});
   const printed = out.replaceAll(/^\[zk: \S+\(\w+\) \d+\] $/gm, '').split('\n');
   return { code, out: printed.filter((line) => line !== ''), err: err.split('\n').filter((line) => line !== '') };
 }
@@ -187,8 +166,8 @@ describe('a terminal', () => {
     const output = new PassThrough();
     let shown = '';
     output.on('data', (chunk: Buffer) => (shown += chunk.toString()));
-    const file = join(dataDir, 'history');
-    const running = run(['cli', '-server', `127.0.0.1:${server!.port}`, '-waitforconnection'], {
+    const file = join(tempDir(), 'history');
+    const running = run(['cli', '-server', `127.0.0.1:${corral.port}`, '-waitforconnection'], {
       env: { CORRAL_HISTORY: file },
       stdout: output,
       stderr: output,
@@ -216,7 +195,7 @@ const strip = (text: string): string => text.replace(/\u001b\[[0-9;]*[A-Za-z]/g,
 
 describe('the Tab key', () => {
   it('completes commands, then paths', async () => {
-    const options = { server: `127.0.0.1:${server!.port}`, sessionTimeout: 60_000, readOnly: false, tls: undefined };
+    const options = { server: `127.0.0.1:${corral.port}`, sessionTimeout: 60_000, readOnly: false, tls: undefined };
     const link = new ClientLink(options, () => undefined);
     expect(await complete('getA', link)).toEqual([['getAcl ', 'getAllChildrenNumber '], 'getA']);
     expect(await complete('ls -s /zoo', link)).toEqual([['/zookeeper'], '/zoo']);

@@ -2,20 +2,10 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { readAssignments, unknown } from '../../../../packages/cli/src/installation/shell-assignments.ts';
 
@@ -29,11 +19,10 @@ const init = (...more: string[]) => corral(['init', '--from', cfg(), '--dir', at
 const written = (name: string): string => readFileSync(at('out', name), 'utf8');
 
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'corral-takeover-'));
+  dir = tempDir();
   for (const directory of ['etc/zookeeper/conf', 'etc/default', 'data']) mkdirSync(at(directory), { recursive: true });
   configure();
 });
-afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 describe('the assignments of a script', () => {
   it.each([

@@ -1,14 +1,13 @@
 // Session autopsy in an ensemble: the API queries the other members and lists those that did not respond.
 
-import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { formatSessionId } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import { freePorts } from '../../../harness/ports.ts';
+import { listening } from '../../../harness/scoped.ts';
 import { anonymous, stores, untrusted } from '../security/fixtures.ts';
 import { WireClient } from '../wire.ts';
 import type { ApiServer } from './http.ts';
@@ -93,9 +92,7 @@ it('sends no token over plaintext, and accepts only a valid view from the expect
     seen.push(request.headers.authorization);
     answer(request, response);
   });
-  await once(impostor.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void impostor.close());
-  const url = `http://127.0.0.1:${(impostor.address() as AddressInfo).port}`;
+  const url = `http://${await listening(impostor)}`;
   const asking = await (await apiMembers())(1, { 'console.token': token, 'console.members': `2=${url}` });
   const view = await asking.http.call('GET /sessions/{id}/view', { params: { id: '0x1' } });
   const answers: [RequestListener, RegExp][] = [

@@ -1,11 +1,10 @@
 // Top clients, top paths, growth and the per-namespace metrics of real servers.
 
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { connect } from '@corral/client';
 import { formatSessionId, opcodes, ops, records } from '@corral/protocol';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
+import { listening } from '../../../harness/scoped.ts';
 import { until } from '../../../harness/wait.ts';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
@@ -107,11 +106,9 @@ it('counts the reads that a client thread serves from its cache', async () => {
 it('hides what another member shows to this server, but the caller may not see', async () => {
   let view = {};
   const third = createServer((_, response) => response.end(JSON.stringify({ ...view, server: 3 })));
-  await once(third.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void third.close());
   const start = await apiMembers();
   await start(2);
-  const url = `http://127.0.0.1:${(third.address() as AddressInfo).port}`;
+  const url = `http://${await listening(third)}`;
   const asking = await start(1, { ...superDigest, 'console.members': `3=${url}` });
   await until(() => asking.server.facts.serving().serving);
   const client = await asking.wire();

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { RouteOutput } from '@corral/api';
@@ -9,6 +8,7 @@ import { watchesPage } from '../../../../packages/server/src/http/api/operations
 import { Pace } from '../../../../packages/server/src/util/scans.ts';
 import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
 import { Purger } from '../../../../packages/server/src/storage/purge.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { until } from '../../../harness/wait.ts';
 import { TestEnsemble } from '../serving-ensemble.ts';
 import { WireClient, openAcl } from '../wire.ts';
@@ -171,8 +171,7 @@ describe('GET /access', () => {
   });
 
   it('lists the SASL users, also those that are not connected', async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'corral-users-'));
-    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const dir = tempDir();
     writeFileSync(join(dir, 'users'), usersFileLine({ username: 'carol', password: 'hunter2' }), { mode: 0o600 });
     await using server = await apiServer({ 'sasl.usersFile': join(dir, 'users') });
     const { items } = await server.http.call('GET /access/identities');

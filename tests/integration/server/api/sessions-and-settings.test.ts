@@ -1,14 +1,13 @@
 // The routes about sessions and settings: their answers, who may call them, and what the audit log says.
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatSessionId } from '@corral/protocol';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
+import { suiteDir } from '../../../harness/scoped.ts';
 import { apiServer, problemIn } from './http.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'corral-audit-'));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = suiteDir();
 
 const auditedIn = (name: string) => ({ 'audit.enable': true, 'audit.format': 'json', 'audit.file': join(dir, name) });
 const audited = (name: string, operation: string): unknown[] =>

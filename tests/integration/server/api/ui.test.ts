@@ -1,17 +1,16 @@
 // The files of the console.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { buildAdminApp } from '../../../../packages/server/src/http/admin/admin-server.ts';
 import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
 import { channelOf } from '../../../../packages/server/src/http/api/web/channel.ts';
 import { serveUi } from '../../../../packages/server/src/http/api/web/ui.ts';
+import { suiteDir } from '../../../harness/scoped.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'corral-ui-'));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = suiteDir();
 mkdirSync(join(dir, 'ui/assets'), { recursive: true });
 for (const name of ['secret.txt', 'ui/index.html', 'ui/assets/a-1.js', 'ui/assets/a-1.js.br', 'ui/assets/a-1.js.gz'])
   writeFileSync(join(dir, name), name);

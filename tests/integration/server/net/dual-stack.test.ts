@@ -1,14 +1,14 @@
 // A name with an IPv6 and an IPv4 address, on every kind of port.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startServer } from '@corral/server';
 import { expect, onTestFinished, test } from 'vitest';
 import { Listeners } from '../../../../packages/server/src/net/listeners.ts';
 import { freePort, freePorts } from '../../../harness/ports.ts';
+import { tempDir } from '../../../harness/scoped.ts';
 import { answering } from '../settings/answering.ts';
 import { mockLookup } from './mock-lookup.ts';
 
@@ -26,8 +26,7 @@ test.each([
   ['foreign-six', ['2001:db8::1', '127.0.0.1'], false, '127.0.0.1'],
 ])('the name %s, with %j and preferIPv4Stack=%s, is bound on %s', async (name, addresses, isIpv4Only, bound) => {
   mockLookup(() => addresses);
-  const dataDir = mkdtempSync(join(tmpdir(), 'corral-dual-'));
-  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const dataDir = tempDir();
   writeFileSync(join(dataDir, 'myid'), '1');
   const ports = await freePorts(5);
   const [clientPort, quorum, election, admin, metrics] = ports;

@@ -1,17 +1,10 @@
-import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { PeerConnection } from '../../../../packages/server/src/net/peer-connection.ts';
+import { socketPair } from '../../../harness/scoped.ts';
 
 /** Both ends of a connection. The other member reads nothing until it is asked to. */
 async function pair(): Promise<{ link: PeerConnection; readAll: () => Promise<Buffer> }> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const other = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [socket] = (await once(server, 'connection')) as [Socket];
-  server.close();
-  onTestFinished(() => [socket, other].forEach((one) => one.destroy()));
+  const [socket, other] = await socketPair();
   const readAll = async (): Promise<Buffer> => Buffer.concat((await other.toArray()) as Buffer[]);
   return { link: new PeerConnection(1, socket), readAll };
 }

@@ -1,18 +1,16 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:tls';
-import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { localCredentials } from '@corral/server/authority';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ClientConnection } from '../../../../packages/server/src/net/client-connection.ts';
 import { readSecuredInto } from '../../../../packages/server/src/net/shared-reads.ts';
+import { listenOnPort } from '../../../harness/scoped.ts';
 
 test.each(['the shared buffer', 'the fallback'])('TLS through %s keeps the order across pauses', async (way) => {
   const credentials = await localCredentials();
-  const server = createServer(credentials).listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close());
-  await once(server, 'listening');
-  const client = connect({ ...credentials, host: '127.0.0.1', port: (server.address() as AddressInfo).port });
+  const server = createServer(credentials);
+  const client = connect({ ...credentials, host: '127.0.0.1', port: await listenOnPort(server) });
   const [socket] = (await once(server, 'secureConnection')) as [TLSSocket & { _handle: object }];
   if (way === 'the fallback') Object.defineProperty(socket._handle, 'useUserBuffer', { value: undefined });
   const [buffer, link] = [new Uint8Array(1000), new ClientConnection(0, socket)];

@@ -1,0 +1,39 @@
+// Directories and sockets that end with the current test.
+
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo, Server, Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, onTestFinished } from 'vitest';
+
+function dirUntil(atEnd: (remove: () => void) => void): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
+  atEnd(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
+}
+
+export const tempDir = (): string => dirUntil(onTestFinished);
+
+/** Lasts for all tests of the current file or `describe`. */
+export const suiteDir = (): string => dirUntil(afterAll);
+
+/** Listens on a free port of 127.0.0.1, and returns the port. */
+export async function listenOnPort(server: Server & { closeAllConnections?(): void }): Promise<number> {
+  onTestFinished(() => server.close().closeAllConnections?.());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+/** The same, but returns `host:port`. */
+export const listening = async (server: Server): Promise<string> => `127.0.0.1:${await listenOnPort(server)}`;
+
+/** Both ends of a TCP connection. */
+export async function socketPair(): Promise<[accepted: Socket, client: Socket]> {
+  const server = createServer();
+  const client = connect(await listenOnPort(server), '127.0.0.1');
+  const [accepted] = (await once(server, 'connection')) as [Socket];
+  onTestFinished(() => [accepted, client].forEach((socket) => socket.destroy()));
+  return [accepted, client];
+}
