@@ -1,7 +1,7 @@
 // On a read-only server, background work waits for a writable one, and other calls fail at once.
 
 import { startEnsemble } from '@corral/testing';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import {
   doubleBarrier,
   election,
@@ -14,16 +14,13 @@ import {
   services,
 } from './index.ts';
 import { uses } from './testing/uses.ts';
+import { captureWarnings } from './testing/warnings.ts';
 
 async function start() {
   const config = { 'readonlymode.enabled': true, extendedTypesEnabled: true };
   const ensemble = await startEnsemble({ clock: 'virtual', leaks: 'ignore', config });
-  const warnings = [];
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(String(warning)));
-  onTestFinished(async () => {
-    await ensemble.close();
-    spy.mockRestore();
-  });
+  const warnings = captureWarnings();
+  onTestFinished(() => ensemble.close());
   const { clock } = ensemble;
   const zk = await ensemble.connect({ server: 1, sessionTimeout: 6000, readOnly: 'allow' });
   const other = await ensemble.connect({ server: 2, sessionTimeout: 40_000 });

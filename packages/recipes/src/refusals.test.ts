@@ -2,17 +2,14 @@
 
 import { json } from '@corral/client';
 import { startServer } from '@corral/testing';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { barrier, group, lock, once, openConfig, persistentNode, persistentTtlNode, queue, services } from './index.ts';
+import { captureWarnings } from './testing/warnings.ts';
 
 async function start(config = {}) {
   const server = await startServer({ clock: 'virtual', leaks: 'ignore', config });
-  const warnings = [];
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(String(warning)));
-  onTestFinished(async () => {
-    await server.close();
-    spy.mockRestore();
-  });
+  const warnings = captureWarnings();
+  onTestFinished(() => server.close());
   return { server, clock: server.clock, zk: await server.connect({ maxRequestBytes: 4000 }), warnings };
 }
 

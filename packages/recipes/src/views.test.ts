@@ -2,18 +2,15 @@
 
 import { json, text } from '@corral/client';
 import { startServer } from '@corral/testing';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { group, openConfig, openConfigSet, persistentTtlNode, services, treeCache } from './index.ts';
 import { collect, dataWith, viewedPath, views } from './testing/views.ts';
+import { captureWarnings } from './testing/warnings.ts';
 
 async function start() {
   const server = await startServer({ clock: 'virtual', leaks: 'ignore' });
-  const warnings = [];
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(String(warning)));
-  onTestFinished(async () => {
-    await server.close();
-    spy.mockRestore();
-  });
+  const warnings = captureWarnings();
+  onTestFinished(() => server.close());
   const { clock } = server;
   const connectOwner = () => server.connect({ auth: [{ scheme: 'digest', id: 'ann:secret' }] });
   const [zk, owner] = [await server.connect({ sessionTimeout: 10_000 }), await connectOwner()];

@@ -1,13 +1,12 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { DynamicConfig } from './storage/dynamic-config-files.ts';
 import { loadSettings } from './embedded.ts';
+import { tempDir } from './testing/temp-dirs.ts';
 
 it('keeps the files of a reconfiguration in the data directory', () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'corral-embedded-'));
-  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const dataDir = tempDir();
   const members = Object.fromEntries([1, 2, 3].map((sid) => [`server.${sid}`, `127.0.0.${sid}:2888:3888;2181`]));
   const { configFile, ensemble } = loadSettings(
     { dataDir, initLimit: 10, syncLimit: 5, reconfigEnabled: true, ...members },

@@ -2,16 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { ZkError } from '../lib/errors.ts';
-import { FakeTree } from '../testing/fake-tree.ts';
-import { rejection, setUp } from '../testing/setup.ts';
+import { rejection, setUp, setUpTree } from '../testing/setup.ts';
 import type { Client } from './client.ts';
-
-async function setUpTree() {
-  const setup = await setUp();
-  const tree = new FakeTree();
-  setup.ensemble.handler = tree.handler;
-  return { ...setup, tree };
-}
 
 /** Error stacks must contain the name of this function. */
 async function applicationCode(work: () => Promise<unknown>): Promise<void> {

@@ -4,8 +4,7 @@ import { describe, expect, expectTypeOf, it } from 'vitest';
 import { createClient } from '../api/create-client.ts';
 import { InvalidDataError } from '../lib/errors.ts';
 import type { Settled } from '../operations/multi.ts';
-import { FakeTree } from '../testing/fake-tree.ts';
-import { rejection, setUp } from '../testing/setup.ts';
+import { rejection, setUp, setUpTree } from '../testing/setup.ts';
 import { json, text } from './codec.ts';
 import type { StandardSchema } from './codec.ts';
 import type { Created, Data, Stat } from './results.ts';
@@ -25,13 +24,6 @@ const limits: StandardSchema<unknown, Limits> = {
     },
   },
 };
-
-async function setUpTree() {
-  const setup = await setUp();
-  const tree = new FakeTree();
-  setup.ensemble.handler = tree.handler;
-  return { ...setup, tree };
-}
 
 describe('codecs', () => {
   it('read text and JSON, typed by their schema', async () => {

@@ -1,7 +1,8 @@
 // The formats of Spring and Dubbo. tests/compat/systems/discovery checks them against the frameworks.
 
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Stage } from '../testing/stage.ts';
+import { captureWarnings } from '../testing/warnings.ts';
 import { dubboClass } from './dubbo.ts';
 import type { ServiceInstance } from './instance.ts';
 import type { ServiceView } from './service-view.ts';
@@ -16,13 +17,9 @@ beforeEach(async () => {
   stage = await Stage.open();
   // A base for each test, because a warning appears once in a process.
   registry = services(stage.zk, `/${crypto.randomUUID()}`);
-  warnings = [];
-  vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(String(text)));
+  warnings = captureWarnings();
 });
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await stage[Symbol.asyncDispose]();
-});
+afterEach(() => stage[Symbol.asyncDispose]());
 
 const pay = { name: 'pay', address: 'h', port: 80 };
 const store = (path: string, data = ''): Promise<unknown> =>

@@ -1,23 +1,22 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { semaphore } from '../locks/semaphore.ts';
 import { Stage } from '../testing/stage.ts';
+import { captureWarnings } from '../testing/warnings.ts';
 import { abandon } from './own-node.ts';
 
 test('a background cleanup warns of an ACL that denies it, and outlasts that', async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  onTestFinished(() => warned.mockRestore());
+  const warnings = captureWarnings();
   await using stage = await Stage.open();
   const { path, stat } = await stage.zk.create('/own', '', { mode: 'ephemeral' });
   stage.server.faults.inject({ op: 'delete', times: 3, do: { error: 'NoAuth' } });
   abandon(stage.zk, { path, session: stat.ephemeralOwner });
   await stage.server.clock.advance('2s');
   expect(await stage.other.exists(path)).toBeNull();
-  expect(warned).toHaveBeenCalledOnce();
+  expect(warnings).toHaveLength(1);
 });
 
 test('the pause before its retry lets the process exit', async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  onTestFinished(() => warned.mockRestore());
+  captureWarnings();
   await using stage = await Stage.open();
   const { path, stat } = await stage.zk.create('/own', '', { mode: 'ephemeral' });
   stage.server.faults.inject({ op: 'delete', times: 1, do: { error: 'NoAuth' } });
@@ -29,8 +28,7 @@ test('the pause before its retry lets the process exit', async () => {
 });
 
 test('a hold that nobody waits for is also deleted after a denial', async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  onTestFinished(() => warned.mockRestore());
+  captureWarnings();
   await using stage = await Stage.open();
   await using _taken = await semaphore(stage.other, '/s', { permits: 1 }).acquire();
   await stage.quiesce();

@@ -2,8 +2,9 @@
 
 import { perms } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Stage } from '../testing/stage.ts';
+import { captureWarnings } from '../testing/warnings.ts';
 import { persistentNode } from './persistent-node.ts';
 import { persistentTtlNode } from './persistent-ttl-node.ts';
 
@@ -12,13 +13,9 @@ let warnings: string[];
 beforeEach(async () => {
   stage = await Stage.open({ extendedTypesEnabled: true });
   await stage.other.create('/denied', '', { acl: [{ scheme: 'world', id: 'anyone', perms: perms.read }] });
-  warnings = [];
-  vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(String(warning)));
+  warnings = captureWarnings();
 });
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await stage[Symbol.asyncDispose]();
-});
+afterEach(() => stage[Symbol.asyncDispose]());
 
 const ended = expect.stringMatching(/\/denied\/node is no longer kept up to date.*NoAuth/);
 

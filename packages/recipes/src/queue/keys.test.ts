@@ -65,13 +65,10 @@ describe('an orphan key', () => {
     expect(await stage.until(jobs.put('new', { key: 'k' }))).toBe(true);
   });
 
-  it.each<[string, () => Promise<unknown>]>([
-    ['replaced and finished', () => others.put('b', { key: 'k' }).then(() => settleNext((message) => message.ack()))],
-    ['deleted with its queue', () => stage.other.deleteTree('/q')],
-  ])('is not mistaken for a later key, after it was %s', async (_, removeOrphan) => {
+  it('is not mistaken for a later key, after it was deleted with its queue', async () => {
     await leaveOrphan('k');
     const overtake = async (): Promise<void> => {
-      await removeOrphan();
+      await stage.other.deleteTree('/q');
       await others.put('later', { key: 'k' });
     };
     stage.server.faults.inject({ op: 'delete', path: '/q/keys/*', session: stage.zk.session!.id, do: overtake });

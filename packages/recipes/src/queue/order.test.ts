@@ -1,8 +1,9 @@
 // A queue at the end of its sequence numbers.
 
-import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { sequenceMax } from '../kernel/sequence.ts';
 import { Stage } from '../testing/stage.ts';
+import { captureWarnings } from '../testing/warnings.ts';
 import type { Message } from './message.ts';
 import { queue } from './queue.ts';
 import type { Queue, QueueOptions } from './queue.ts';
@@ -11,9 +12,7 @@ let stage: Stage;
 let warnings: string[];
 beforeEach(async () => {
   stage = await Stage.open();
-  warnings = [];
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(String(warning)));
-  onTestFinished(() => spy.mockRestore());
+  warnings = captureWarnings();
 });
 afterEach(() => stage[Symbol.asyncDispose]());
 

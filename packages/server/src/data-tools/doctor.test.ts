@@ -1,12 +1,12 @@
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LogScanner, appendRawRecord, recover } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { ReferenceTree } from '../../../core/src/log/testing/reference-tree.ts';
 import { lockDataDirs } from '../storage/data-lock.ts';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { describeDiagnosis, diagnose } from './doctor.ts';
 import { repair } from './doctor-repair.ts';
 import { NodeFiles } from '../storage/node-files.ts';
@@ -14,9 +14,8 @@ import { NodeFiles } from '../storage/node-files.ts';
 const golden = fileURLToPath(new URL('../../test-data/golden', import.meta.url));
 let dataDir: string;
 beforeEach(() => {
-  dataDir = fs.mkdtempSync(path.join(tmpdir(), 'corral-doctor-'));
+  dataDir = tempDir();
 });
-afterEach(() => fs.rmSync(dataDir, { recursive: true, force: true }));
 
 const use = (directory: string): void => fs.cpSync(path.join(golden, directory), dataDir, { recursive: true });
 const at = (name: string): string => path.join(dataDir, 'version-2', name);
@@ -187,13 +186,12 @@ describe('repairing', () => {
     use('apache-3.8.0-standalone');
     for (const name of ['snapshot.215', 'snapshot.43e', 'snapshot.452', 'log.217']) fs.rmSync(at(name));
     // The newest log is in another directory, which the operator must specify.
-    const elsewhere = fs.mkdtempSync(path.join(tmpdir(), 'corral-elsewhere-'));
+    const elsewhere = tempDir();
     fs.copyFileSync(at('log.453'), path.join(elsewhere, 'log.453'));
     fs.writeFileSync(at('newestLog'), `${elsewhere}/log.453`);
     const before = everyByte();
     expect(await repair({ dataDir }, 'x')).toMatchObject({ actions: [], losses: [], diagnosis: { starts: false } });
     expect(everyByte()).toEqual(before);
-    fs.rmSync(elsewhere, { recursive: true });
   });
 
   test('a damaged snapshot that the log does not reach moves aside', async () => {

@@ -1,10 +1,10 @@
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { appendRecord, bootMember, logFileHeader, snapshotOf } from '@corral/core';
 import { JuteWriter, zxidOf } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { newState, tryStartup, voteFindings } from './doctor-vote.ts';
 import { directoriesOf } from './doctor.ts';
 import { NodeFiles } from '../storage/node-files.ts';
@@ -14,8 +14,7 @@ const last = zxidOf(3, 1);
 
 /** A member with one transaction and a separate dataLogDir. */
 function member(digestError = 0) {
-  const root = fs.mkdtempSync(path.join(tmpdir(), 'corral-vote-'));
-  onTestFinished(() => fs.rmSync(root, { recursive: true }));
+  const root = tempDir();
   const directories = { dataDir: path.join(root, 'data'), dataLogDir: path.join(root, 'logs') };
   const dirs = directoriesOf(directories);
   for (const dir of Object.values(dirs)) fs.mkdirSync(dir, { recursive: true });

@@ -1,14 +1,14 @@
 // The history of a standalone server whose zxid counter has run into the next epoch.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { appendRecord, logFileHeader, logFileName, snapshotFileName, snapshotOf } from '@corral/core';
 import type { Txn } from '@corral/core';
 import { JuteWriter, openAcl } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { LogReader } from '../storage/log-reader.ts';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { replayState } from './archive.ts';
 import { recordAt } from './continuity.ts';
 import { gapsOf, isGap, readBackward } from './cursor.ts';
@@ -24,8 +24,7 @@ type Logs = readonly (readonly number[])[];
 
 /** One indexed log for each list of zxids, which are relative to `boundary`. Each transaction creates a node. */
 async function archiveOf(logs: Logs, lost?: number): Promise<LocalArchive> {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-rollover-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const state = replayState('off');
   state.tree.addSystemNodes();
   state.tree.digest.settle();

@@ -1,15 +1,15 @@
 // The cursor and the path index on random logs of many blocks: the index changes no answer, whatever its state.
 
-import { mkdtempSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { appendRecord, logFileHeader, logFileName, snapshotOf } from '@corral/core';
 import type { SingleTxn, Txn } from '@corral/core';
 import { JuteWriter, openAcl, parentPath, zxidOf, zxidZero } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import fc from 'fast-check';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { LogReader } from '../storage/log-reader.ts';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { observed, replayState } from './archive.ts';
 import type { Archive } from './archive.ts';
 import { gapsOf } from './cursor.ts';
@@ -49,8 +49,7 @@ function txnOf({ tree }: ReturnType<typeof replayState>, [path, kind]: Step, dat
 
 /** Writes and indexes one log per epoch. A write of a whole block to /noise follows each step. */
 async function directoryOf(epochs: readonly (readonly Step[])[]): Promise<string> {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-cursor-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const state = replayState('on');
   state.tree.addSystemNodes();
   const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true }, 'file', zxidZero);

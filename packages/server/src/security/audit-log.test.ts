@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadConfig } from '../config/load.ts';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { AuditLog } from './audit-log.ts';
 
 test.each([
@@ -11,13 +11,12 @@ test.each([
   ['zookeeper_audit.log', ['-Dzookeeper.audit.format=json'], 0, '{"time":"2026-01-31T12:00:00.000Z"'],
   ['audit.log', ['-Duser.timezone=GMT-2'], -101, '2026-01-31 12:00:00,000 INFO audit.Slf4jAuditLogger: user='],
 ])('eight hours east of UTC, a record in %s with %j and the code %i begins with %s', (name, flags, code, expected) => {
-  const cwd = mkdtempSync(join(tmpdir(), 'corral-audit-'));
+  const cwd = tempDir();
   const zone = vi.spyOn(Date.prototype, 'getTimezoneOffset').mockReturnValue(-480);
   vi.setSystemTime('2026-01-31T12:00Z');
   onTestFinished(() => {
     vi.useRealTimers();
     zone.mockRestore();
-    rmSync(cwd, { recursive: true });
   });
   const file = join(cwd, name);
   const argv = ['-Dzookeeper.audit.enable=true', `-Dzookeeper.audit.file=${file}`, ...flags];

@@ -1,12 +1,12 @@
 import 'reflect-metadata';
 import { KeyObject, webcrypto } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ExtendedKeyUsage, ExtendedKeyUsageExtension, X509CertificateGenerator } from '@peculiar/x509';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import { loadFile } from '../config/testing/loading.ts';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { loadTlsContext } from './tls-context.ts';
 
 async function entry(purpose: 'serverAuth' | 'clientAuth', days: number): Promise<string> {
@@ -23,8 +23,7 @@ async function entry(purpose: 'serverAuth' | 'clientAuth', days: number): Promis
 }
 
 it.each([1, 3])('a member chooses its keys by purpose, whichever lasts longer (%i)', async (days) => {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-keys-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const keyStore = join(dir, 'keys.pem');
   writeFileSync(keyStore, (await entry('serverAuth', days)) + (await entry('clientAuth', 2)));
   const settings = { ...tlsSettingsOf(loadFile('').config, 'ssl.quorum'), keyStore };

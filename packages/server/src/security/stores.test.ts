@@ -1,21 +1,20 @@
 import 'reflect-metadata';
 import { KeyObject, X509Certificate, webcrypto } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BasicConstraintsExtension, SubjectAlternativeNameExtension, X509CertificateGenerator } from '@peculiar/x509';
 import type { Extension } from '@peculiar/x509';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import { loadFile } from '../config/testing/loading.ts';
+import { suiteDir } from '../testing/temp-dirs.ts';
 import { readKeyPair } from './stores.ts';
 import { loadTlsContext } from './tls-context.ts';
 import type { TlsContext } from './tls-context.ts';
 import { namesHost } from './x509.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'corral-stores-'));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = suiteDir();
 
 const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const newKeys = () => webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);

@@ -1,7 +1,6 @@
 // Background indexing of real files in virtual time: each record takes some work, and each slice waits for a turn.
 
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { appendRecord, logFileHeader, logFileName } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
@@ -10,6 +9,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { indexFileOf, readIndex } from '../storage/log-index-file.ts';
 import { LogReader } from '../storage/log-reader.ts';
 import { FilterBuilder } from '../storage/path-filter.ts';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { timeShare } from '../util/time-share.ts';
 import { Indexing } from './log-indexing.ts';
 
@@ -18,7 +18,7 @@ const keyMs = 0.01;
 
 /** `turnMs` is the wait for each slice. Without it, no requests arrive. */
 function serverWith(turnMs?: number) {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-indexing-'));
+  const dir = tempDir();
   const clock = { now: 0, workMs: 0 };
   const { add } = Object.getOwnPropertyDescriptors(FilterBuilder.prototype);
   vi.spyOn(performance, 'now').mockImplementation(() => clock.now);
@@ -33,7 +33,6 @@ function serverWith(turnMs?: number) {
   onTestFinished(() => {
     FilterBuilder.prototype.add = add.value!;
     vi.restoreAllMocks();
-    rmSync(dir, { recursive: true });
   });
   const reader = new LogReader({ snapDir: dir, logDir: dir }, 'write');
   const warn = vi.fn();

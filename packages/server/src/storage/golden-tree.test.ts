@@ -1,21 +1,17 @@
 // Data directories of real standalone servers, restored to the tree that Corral serves, from the clients' view.
 
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { JuteReader, JuteWriter, formatSessionId, records } from '@corral/protocol';
 import { RestoredState, recover, snapshotsIn } from '@corral/core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { suiteDir } from '../testing/temp-dirs.ts';
 import { NodeFiles } from './node-files.ts';
 
 const golden = fileURLToPath(new URL('../../test-data/golden', import.meta.url));
 const folders = readdirSync(golden).filter((name) => /^apache-.*(standalone|gz|snappy)$/.test(name));
-let scratch: string;
-beforeAll(() => {
-  scratch = mkdtempSync(path.join(tmpdir(), 'corral-golden-tree-'));
-});
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const scratch = suiteDir();
 
 interface Expected {
   readonly zxid: string;

@@ -1,10 +1,10 @@
 // Rules that depend on a real file system: file times and hard links.
 
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { NodeFiles } from './node-files.ts';
 import { Purger } from './purge.ts';
 import { NodeStorage } from './node-storage.ts';
@@ -12,8 +12,7 @@ import { promised } from './task.ts';
 import { damagedName } from './disk-usage.ts';
 
 function scratch() {
-  const dir = fs.mkdtempSync(join(tmpdir(), 'corral-kept-'));
-  onTestFinished(() => fs.rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   return (...names: string[]) => join(dir, ...names);
 }
 

@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { LabelFiles, labelsInDirectory } from './label-files.ts';
 import { parseLabels } from './label-format.ts';
 
@@ -13,8 +13,7 @@ const label = { name: '账单-1', address: '10.0.0.7:5123', identities: ['digest
 const record = { zxid: 0x100010005, session, label };
 
 function directory(): { dir: string; files: LabelFiles; errors: unknown[] } {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-labels-'));
-  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = tempDir();
   const errors: unknown[] = [];
   return { dir, errors, files: new LabelFiles(dir, (error) => errors.push(error)) };
 }

@@ -1,15 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Disk } from '@corral/core';
 import { zxidOf } from '@corral/protocol';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { NodeStorage } from './node-storage.ts';
 import { promised } from './task.ts';
 
 test('preallocation counts as progress of the log, because an append may wait for it', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-log-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const stepsWith = async (preallocBytes: number, counter: number): Promise<number> => {
     const storage = new NodeStorage({ forceSync: false, preallocBytes, warn: () => undefined });
     const disk = new Disk(storage, { snapDir: dir, logDir: dir });

@@ -1,13 +1,12 @@
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { NodeFiles } from './node-files.ts';
 import { PlannedFiles } from './planned-files.ts';
 
 test('a 5 GiB log is truncated on disk only when the plan is applied', () => {
-  const dir = fs.mkdtempSync(join(tmpdir(), 'corral-planned-'));
-  onTestFinished(() => fs.rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const [log, size] = [join(dir, 'log.1'), 5 * 2 ** 30];
   fs.writeFileSync(log, 'abcdef');
   fs.truncateSync(log, size);

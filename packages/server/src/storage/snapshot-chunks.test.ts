@@ -1,14 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { constants, deflateRawSync, gzipSync } from 'node:zlib';
 import { JuteWriter, ProtocolError } from '@corral/protocol';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { suiteDir } from '../testing/temp-dirs.ts';
 import { NodeFiles } from './node-files.ts';
 
-const dir = fs.mkdtempSync(join(tmpdir(), 'corral-chunks-'));
-afterAll(() => fs.rmSync(dir, { recursive: true }));
+const dir = suiteDir();
 
 const gibibyte = 2 ** 30;
 const content = randomBytes(300_000);

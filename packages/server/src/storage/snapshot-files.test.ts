@@ -1,10 +1,10 @@
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { SnapshotNode, SnapshotWriter, run, writeSnapshot } from '@corral/core';
 import type { Compression, SnapshotSource, StoredFile } from '@corral/core';
 import type { Zxid } from '@corral/protocol';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { tempDir } from '../testing/temp-dirs.ts';
 import { Purger, startPurging } from './purge.ts';
 import { NodeStorage } from './node-storage.ts';
 import { readSnapshotFile, verifySnapshot } from './snapshot-files.ts';
@@ -12,9 +12,8 @@ import { promised } from './task.ts';
 
 let dir: string;
 beforeEach(() => {
-  dir = fs.mkdtempSync(path.join(tmpdir(), 'corral-snapshot-'));
+  dir = tempDir();
 });
-afterEach(() => fs.rmSync(dir, { recursive: true, force: true }));
 
 const encoder = new TextEncoder();
 
