@@ -65,7 +65,8 @@ test('Node and Spring call each other, and skip drained instances', async () => 
   await using node = await registry.register({ ...instance, format: 'spring', metadata: { zone: 'b' } });
   await using orders = registry.of('orders');
   const expectBothToReach = async (...expected: string[]): Promise<void> => {
-    await until(() => orders.instances().length === expected.length);
+    // The view follows a write with a delay, and only Spring's format has a URL.
+    await until(() => orders.instances().filter(({ url }) => url !== undefined).length === expected.length);
     expect(await responders(async () => get(`${(await orders.pick())?.url}/who`)), 'from Node').toEqual(expected);
     expect(await responders(() => get(`${spring}/call`)), 'from Spring').toEqual(expected);
   };
