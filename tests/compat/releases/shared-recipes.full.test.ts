@@ -40,6 +40,16 @@ async function holding(acquiring: Promise<AsyncDisposable>, work: () => Promise<
   await work();
 }
 
+/** If the leader dies before its response, `update` cannot tell whether it has written. The same value may follow. */
+async function store(writer: recipes.Config<number>, value: number): Promise<void> {
+  try {
+    await writer.update(() => value);
+  } catch (error) {
+    if ((error as client.ZkError).ambiguous !== true) throw error;
+    await store(writer, value);
+  }
+}
+
 const exercises: Readonly<Record<string, Exercise>> = {
   lock: exclusive((side, path, work) => side.lock(side.zk, path).run(work)),
   lockAll: exclusive((side, path, work) => holding(side.lockAll(side.zk, [`${path}/x`, `${path}/y`]), work)),
@@ -150,14 +160,14 @@ const exercises: Readonly<Record<string, Exercise>> = {
   async openConfig(a, b, path, round) {
     await using writer = await a.openConfig(a.zk, path, a.json<number>(), { seed: -1 });
     await using reader = await b.openConfig(b.zk, path, b.json<number>(), { seed: -1 });
-    await writer.update(() => round);
+    await store(writer, round);
     await until(() => reader.value === round);
   },
   async openConfigSet(a, b, path, round) {
     await using writer = await a.openConfig(a.zk, path, a.json<number>(), { seed: -1 });
     await b.zk.sync(path);
     await using reader = await b.openConfigSet(b.zk, { n: { path, codec: b.json<number>() } });
-    await writer.update(() => round);
+    await store(writer, round);
     await until(() => reader.values.n === round);
   },
   async persistentNode(a, b, path) {
@@ -229,5 +239,5 @@ test('both releases share every recipe through a kill of the leader', async () =
     stop.abort();
   }
   await running;
-  expect(failures).toEqual([]);
+  expect(failures, failures.join('; ')).toEqual([]);
 });
