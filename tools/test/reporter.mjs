@@ -23,10 +23,12 @@ export default class PartReporter {
     }
   }
 
-  /** A failure is recorded at once, because the soak's time may be over before the file ends. @param {TestCase} test */
+  /** A failure is shown and recorded at once, because the run may be stopped before its end. @param {TestCase} test */
   onTestCaseResult(test) {
-    const { state, errors } = test.result();
+    const { state, errors = [] } = test.result();
     if (state === 'failed') this.#fail(test.module, test.fullName, errors[0]);
+    if (state === 'failed' && process.env.TEST_RESULTS)
+      for (const { stack, message, diff = '' } of errors) console.log(`${test.fullName}: ${stack ?? message}\n${diff}`);
     this.#recordUnhandledErrors();
   }
 
