@@ -11,8 +11,11 @@ const isBuilt = process.env.TEST_BUILT === '1';
 const resolve = isBuilt ? {} : { conditions: ['corral-source'] };
 
 const cores = availableParallelism();
-/** Files at a time in each lane. One vitest process runs the lanes in this order; `.ci/run` lets some overlap. */
-const workers = { quick: Math.min(4, cores), waits: 4, computes: cores, guest: cores, alone: 1 };
+/**
+ * Files at a time in each lane. One vitest process runs the lanes in this order; `.ci/run` lets some overlap. At full size,
+ * `computes` lasts long enough to fill every gap, so a fourth file that waits would only slow the servers of the others.
+ */
+const workers = { quick: Math.min(4, cores), waits: isFull ? 3 : 4, computes: cores, guest: cores, alone: 1 };
 
 const globOf = (prefix: string): string => `${prefix}${prefix.endsWith('/') ? '**/*.' : '{,*.}'}test.{ts,mjs}`;
 
