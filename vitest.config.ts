@@ -47,6 +47,8 @@ export default defineConfig({
   test: {
     projects,
     sequence: { sequencer: InTableOrder },
+    // Under `.ci/run`, a forgotten `only` would skip the other tests of its file.
+    allowOnly: !process.env.TEST_RESULTS && !process.env.CI,
     setupFiles: ['tests/harness/setup.ts'],
     coverage: {
       include: ['packages/*/src/**/*.ts'],

@@ -2,7 +2,7 @@
 
 import { noResult, summaryOf, writeResult } from './results.mjs';
 
-/** @import { TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node' */
+/** @import { TestCase, TestModule, TestSpecification, TestSuite, Vitest } from 'vitest/node' */
 
 export default class PartReporter {
   /** @type {Map<string, import('./results.mjs').Result & { files: number }>} */
@@ -32,6 +32,11 @@ export default class PartReporter {
     this.#recordUnhandledErrors();
   }
 
+  /** @param {TestSuite} suite */
+  onTestSuiteResult(suite) {
+    for (const error of suite.errors()) this.#fail(suite.module, 'set-up', error);
+  }
+
   /** @param {TestModule} file */
   onTestModuleEnd(file) {
     const part = this.#parts.get(file.project.name);
@@ -55,7 +60,7 @@ export default class PartReporter {
   /** @param {readonly TestModule[]} files */
   onTestRunEnd(files) {
     this.#recordUnhandledErrors();
-    const noMatch = { ...noResult(), failures: ['no test file matches'] };
+    const noMatch = { ...noResult(), failures: ['no test file matches (a *.full.test.ts needs TIER=full)'] };
     console.log(summaryOf(files.length === 0 ? [noMatch] : [...this.#parts.values()]));
   }
 
