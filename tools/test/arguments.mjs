@@ -3,6 +3,8 @@
 import { parseArgs } from 'node:util';
 import { commands, parts, partsOf } from '../../tests/tiers.mjs';
 
+const tiers = commands.full.tiers;
+
 const usage = `usage: .ci/run [release|platforms|soak|full] [--resume] [--list] [--exact] [--minutes N] [PART...]
   (nothing)    may this change land?
   release      may this commit be published?
@@ -13,7 +15,7 @@ const usage = `usage: .ci/run [release|platforms|soak|full] [--resume] [--list] 
   --list       prints the parts as JSON
   --exact      PART does not select the parts named PART-*
   --minutes N  repeats the soak with fresh seeds, until a round fails or N minutes are over
-parts: ${Object.keys(parts).sort().join(' ')}
+${tiers.map((tier) => `parts of ${tier}: ${partsOf(tier).sort().join(' ')}`).join('\n')}
 Most parts need root on Debian; see tests/README.md.`;
 
 /** Exits after --help, --list or a mistake. @param {string[]} args */
@@ -32,7 +34,7 @@ export function readArguments(args) {
   const partMinutes = minutesOf('PART_MINUTES', process.env.PART_MINUTES ?? (command === 'release' ? '160' : '80'));
 
   const implied = partsOf(...commands[command].tiers).filter(
-    (name) => named.length === 0 || (!values.exact && named.includes(name.split('-')[0])),
+    (name) => named.length === 0 || (!values.exact && named.some((one) => name.startsWith(`${one}-`))),
   );
   const chosen = Object.keys(parts).filter((name) => named.includes(name) || implied.includes(name));
   if (values.list) answer(JSON.stringify(chosen));
