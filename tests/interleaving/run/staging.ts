@@ -2,6 +2,7 @@
 
 import { Race } from './race.ts';
 import type { Races, Script } from './race.ts';
+import { patienceMs } from './run.ts';
 import type { Need, Run, Scenario } from './run.ts';
 
 /** The events land in the race, so it must end and clean up whatever they do. */
@@ -19,6 +20,18 @@ export function afterEvents(scenario: Scenario, races: Races, prepare?: Script):
     if (!run.hasHadEvent || run.pick(true, false, false)) await playRace(run, races, prepare);
   }
   return Object.assign(play, { setUp: scenario.setUp, races: { ...scenario.races, ...races } });
+}
+
+/** For a scenario that draws one of several courses, and judges events itself. Each is a race, named after its function. */
+export function withCourses<Course extends { readonly name: string }>(
+  courses: readonly Course[],
+  play: (run: Run, draw: () => Course) => Promise<void>,
+): Scenario {
+  const races = Object.fromEntries(courses.map((course) => [course.name, ({ run }: Race) => play(run, () => course)]));
+  const prepare: Script = (race) => Promise.resolve(race.allow(patienceMs));
+  const scenario: Scenario = (run) =>
+    run.variants ? playRace(run, races, prepare) : play(run, () => run.pick(...courses));
+  return Object.assign(scenario, { races });
 }
 
 export function needing(needs: Need, races: Races): Races {

@@ -7,6 +7,7 @@ import { isUndisturbed, tookAbout, withinSlack } from '../../../contracts/timing
 import { losses } from '../../../run/actor.ts';
 import type { Actor, Errors } from '../../../run/actor.ts';
 import type { Run, Scenario } from '../../../run/run.ts';
+import { withCourses } from '../../../run/staging.ts';
 import { holdAfterwards, instancesOf, reasonOf } from './holding.ts';
 import { lockOptions } from './kinds.ts';
 import type { Kind, Taken, Way } from './kinds.ts';
@@ -108,17 +109,16 @@ async function outlastsStop(caller: Caller): Promise<void> {
 
 const endings = [throws, outlastsHold, releasesEarly, finishesAfterStop, outlastsStop];
 
-export const callbacks =
-  (kind: Kind): Scenario =>
-  async (run) => {
+export const callbacks = (kind: Kind): Scenario =>
+  withCourses(endings, async (run, draw) => {
     const [actor] = run.actors;
     const instance = instancesOf(run, kind, lockOptions(run));
     const expect = (holds: boolean, rule: string): void => run.check(holds || !isUndisturbed(run), rule);
-    await run.pick(...endings)({ run, actor, way: run.pick(...instance(actor)), expect });
+    await draw()({ run, actor, way: run.pick(...instance(actor)), expect });
     expect(nodesOf(run, actor.name).length === 0 || actor.had('outage'), 'run releases before it ends');
     await withinSlack(run, () => nodesOf(run, actor.name).length === 0, 'run releases');
     await holdAfterwards(run, instance);
-  };
+  });
 
 /** Calls inside a callback share its hold, for as long as it runs. */
 export const reentrancy =

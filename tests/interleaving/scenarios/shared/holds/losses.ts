@@ -8,6 +8,7 @@ import { losses, sessionEnds } from '../../../run/actor.ts';
 import type { Actor, Errors } from '../../../run/actor.ts';
 import { sessionTimeout } from '../../../run/run.ts';
 import type { Run, Scenario } from '../../../run/run.ts';
+import { withCourses } from '../../../run/staging.ts';
 import { holdAfterwards, holding, instancesOf, noticesLoss, reasonOf, release, releasedByScenario } from './holding.ts';
 import { capacity, lockOptions } from './kinds.ts';
 import type { Kind, Taken, Way } from './kinds.ts';
@@ -178,9 +179,8 @@ const fates: readonly Fate[] = [
 /** A downgrade is a write of the session that holds the lock. */
 const downgradeErrors: Errors = { SessionExpired: sessionEnds, NoNode: ['deleted path'] };
 
-export const disturbedHolder =
-  (kind: Kind): Scenario =>
-  async (run) => {
+export const disturbedHolder = (kind: Kind): Scenario =>
+  withCourses(fates, async (run, draw) => {
     const [actor, rival] = run.actors;
     const options = lockOptions(run);
     const instance = instancesOf(run, kind, options);
@@ -197,7 +197,7 @@ export const disturbedHolder =
       const waiting = holding(run, rival, () => instance(rival)[0].acquire({ signal: rival.signal }), succeed);
       await run.clock.sleep(run.pick(0, 50));
       run.focus();
-      const fate = run.pick(...fates);
+      const fate = draw();
       const withinMs = await fate({ run, actor, way, held, options, expect });
       if (withinMs !== Infinity) await run.clock.sleep(Math.max(0, withinMs) + 150);
       expect(isReplaced || withinMs === Infinity, 'the next contender acquires as soon as the node is gone');
@@ -207,4 +207,4 @@ export const disturbedHolder =
       await waiting;
     }
     await holdAfterwards(run, instance, resource);
-  };
+  });
