@@ -115,7 +115,7 @@ const replies: Races = {
       const calls = [write(), write(over.signal), write()];
       over.abort(gaveUp);
       calls.push(write(), write());
-      race.expectEqual(await Promise.all(calls), ['done', String(gaveUp), 'QueueFull', 'done', 'QueueFull']);
+      race.expectEqual(await Promise.all(calls), ['done', 'gave up', 'QueueFull', 'done', 'QueueFull']);
     }
     race.expectEqual((await zk.exists('/'))?.version, 4);
   },

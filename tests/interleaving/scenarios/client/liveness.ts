@@ -118,7 +118,7 @@ const timing: Races = {
     race.expectEqual(await codeOf(connect(servers.address, { ...options, auth })), 'AuthFailed');
     wire.hold();
     clock.after(100, () => over.abort(gaveUp));
-    race.expectEqual(await codeOf(connect(servers.address, { ...options, signal: over.signal })), String(gaveUp));
+    race.expectEqual(await codeOf(connect(servers.address, { ...options, signal: over.signal })), 'gave up');
     race.expectEqual(await codeOf(connect(servers.address, { ...options, timeout: 100 })), 'OperationTimeout');
     wire.deliver();
     await race.wait(2 * sessionTimeout);

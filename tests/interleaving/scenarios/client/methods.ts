@@ -74,7 +74,7 @@ const limits: Races = {
     const before = JSON.stringify(run.nodes(race.root));
     const createProtected: Method = (client, options) => client.create('/n', '', { ...options, protected: true });
     for (const method of [...simple, ...compound, createProtected]) {
-      race.expectEqual(await codeOf(method(zk, { signal: AbortSignal.abort(gaveUp) })), String(gaveUp));
+      race.expectEqual(await codeOf(method(zk, { signal: AbortSignal.abort(gaveUp) })), 'gave up');
       race.expectEqual(await codeOf(method(zk, { pin: zk.session!.id + 1n })), 'SessionExpired');
     }
     await zk.sync();

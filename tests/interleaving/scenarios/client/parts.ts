@@ -62,11 +62,14 @@ export async function aftermath(run: Run, more?: (actor: Actor) => Promise<unkno
   });
 }
 
-/** 'done', or the code of the error, followed by 'ambiguous' if it is. */
+/** 'done', 'gave up' for `gaveUp` itself, or the code of the error, followed by 'ambiguous' if it is. */
 export const codeOf = (call: Promise<unknown>): Promise<string> =>
   call.then(
     () => 'done',
-    (error: unknown) => (ZkError.is(error) ? `${error.code}${error.ambiguous ? ' ambiguous' : ''}` : String(error)),
+    (error: unknown) => {
+      if (error === gaveUp) return 'gave up';
+      return ZkError.is(error) ? `${error.code}${error.ambiguous ? ' ambiguous' : ''}` : String(error);
+    },
   );
 
 /** Gives each race a root of its own. Each is named after the rule that it checks. */

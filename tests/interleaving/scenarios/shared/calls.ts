@@ -19,7 +19,7 @@ const on =
   };
 
 const acquires = { result: 'held', outlasts: ['callTimeout'] } as const;
-const isRefused = { result: 'null', outlasts: ['callTimeout'] } as const;
+const isRefused = { result: null, outlasts: ['callTimeout'] } as const;
 const runs = { result: 'result', outlasts: ['signal', 'callTimeout'] } as const;
 const work = (): string => 'result';
 const idsOf = (contenders: readonly Contender[]): string[] => contenders.map(({ id }) => id);
@@ -33,7 +33,7 @@ const lockCalls: Calls = {
   tryAcquire: { make: on(lock, (it, call) => it.tryAcquire(call)), ...acquires },
   'a late tryAcquire': { prepare: holdLock, make: on(lock, (it, call) => it.tryAcquire(call)), ...isRefused },
   run: { make: on(lock, (it, call) => it.run(work, call)), ...runs },
-  contenders: { prepare: holdLock, make: on(lock, (it, call) => it.contenders(call).then(idsOf)), result: 'holder' },
+  contenders: { prepare: holdLock, make: on(lock, (it, call) => it.contenders(call).then(idsOf)), result: ['holder'] },
 };
 
 const lockAllCalls: Calls = {
@@ -80,8 +80,8 @@ const semaphoreCalls: Calls = {
   },
   resize: {
     make: on(semaphore, (it, call) => it.resize(5, call)),
-    result: 'undefined',
-    effect: { read: (rival) => semaphore(rival).size(), from: '3', to: '5' },
+    result: undefined,
+    effect: { read: (rival) => semaphore(rival).size(), from: 3, to: 5 },
   },
 };
 
@@ -91,15 +91,15 @@ const takeLease = on(lease, async (it, call) => (await it.tryAcquire(600_000, ca
 const holderOf = async (zk: Client, call?: CallSignal) => (await lease(zk).holder(call))?.id;
 /** A call that times out may leave the lease taken. */
 const takes = {
-  result: 'true',
-  effect: { read: holderOf, from: 'undefined', to: 'holder' },
+  result: true,
+  effect: { read: holderOf, from: undefined, to: 'holder' },
   errors: ['OperationTimeout'],
 };
 
 const leaseCalls: Calls = {
   tryAcquire: { make: takeLease, ...takes },
   'a takeover': { prepare: holdLease(1), make: takeLease, ...takes },
-  'a late tryAcquire': { prepare: holdLease(600_000), make: takeLease, result: 'false' },
+  'a late tryAcquire': { prepare: holdLease(600_000), make: takeLease, result: false },
   holder: { prepare: holdLease(600_000), make: (zk) => (call) => holderOf(zk, call), result: 'rival' },
 };
 
@@ -128,14 +128,14 @@ const isUp = async (rival: Client) => (await rival.exists(at)) !== null;
 const barrierCalls: Calls = {
   raise: {
     make: on(barrier, (it, call) => it.raise(call)),
-    result: 'undefined',
-    effect: { read: isUp, from: 'false', to: 'true' },
+    result: undefined,
+    effect: { read: isUp, from: false, to: true },
   },
   lift: {
     prepare: (rival) => barrier(rival).raise(),
     make: on(barrier, (it, call) => it.lift(call)),
-    result: 'undefined',
-    effect: { read: isUp, from: 'true', to: 'false' },
+    result: undefined,
+    effect: { read: isUp, from: true, to: false },
   },
 };
 
@@ -150,10 +150,10 @@ const counter = (zk: Client) => recipes.counter(zk, at, { acl, initial: 5n });
 const counterCalls: Calls = {
   add: {
     make: on(counter, async (it, call) => (await it.add(1n, call)).after),
-    result: '6',
-    effect: { read: (rival) => counter(rival).value(), from: '5', to: '6' },
+    result: 6n,
+    effect: { read: (rival) => counter(rival).value(), from: 5n, to: 6n },
   },
-  value: { prepare: (rival) => counter(rival).add(1n), make: on(counter, (it, call) => it.value(call)), result: '6' },
+  value: { prepare: (rival) => counter(rival).add(1n), make: on(counter, (it, call) => it.value(call)), result: 6n },
 };
 
 const ids = (zk: Client) => recipes.ids(zk, at, { acl });
@@ -162,7 +162,7 @@ const idCalls: Calls = {
   next: {
     prepare: (rival) => ids(rival).next(),
     make: on(ids, async (it, call) => (await it.next(call)) > 100n),
-    result: 'true',
+    result: true,
   },
 };
 
@@ -170,11 +170,11 @@ const idCalls: Calls = {
 const limiter = (zk: Client) => recipes.rateLimiter(zk, at, { acl, limit: 10, interval: 3.6e7 });
 
 const limiterCalls: Calls = {
-  acquire: { make: on(limiter, (it, call) => it.acquire(1, call)), result: 'undefined' },
+  acquire: { make: on(limiter, (it, call) => it.acquire(1, call)), result: undefined },
   'a late tryAcquire': {
     prepare: (rival) => limiter(rival).acquire(10),
     make: on(limiter, (it, call) => it.tryAcquire(1, call)),
-    result: 'false',
+    result: false,
   },
 };
 
@@ -190,8 +190,8 @@ const onceCalls: Calls = {
   settle: {
     prepare: interruptWork,
     make: on(once, (it, call) => it.settle('key', call)),
-    result: 'undefined',
-    effect: { read: async (rival) => (await rival.children(`${at}/begun`)).children.length, from: '1', to: '0' },
+    result: undefined,
+    effect: { read: async (rival) => (await rival.children(`${at}/begun`)).children.length, from: 1, to: 0 },
   },
 };
 
@@ -204,14 +204,14 @@ const migrationCalls: Calls = {
     prepare: (rival) => migrate(rival, 1),
     make: (zk) => (call) => migrate(zk, 2, call),
     ...runs,
-    result: 'two',
-    effect: { read: (rival) => migrate(rival, 2, { dryRun: true }), from: 'two', to: '' },
+    result: ['two'],
+    effect: { read: (rival) => migrate(rival, 2, { dryRun: true }), from: ['two'], to: [] },
     errors: ['Lost'],
   },
   'a dry run': {
     prepare: (rival) => migrate(rival, 1),
     make: (zk) => (call) => migrate(zk, 2, { ...call, dryRun: true }),
-    result: 'two',
+    result: ['two'],
   },
 };
 
@@ -219,7 +219,7 @@ const queue = (zk: Client, maxAttempts = 1) => recipes.queue(zk, at, { acl, code
 const valuesOf = (items: readonly { readonly value: unknown }[]) => items.map(({ value }) => value);
 const peek = (rival: Client) => queue(rival).peek().then(valuesOf);
 const putJob = (rival: Client) => queue(rival).put('job', { key: 'key' });
-const stored = { read: peek, from: '', to: 'job' };
+const stored = { read: peek, from: [], to: ['job'] };
 const putKeyed = on(queue, (it, call) => it.put('job', { ...call, key: 'key' }));
 
 /** Fails the first job. */
@@ -230,21 +230,21 @@ async function fail(jobs: Queue<string>, call: CallSignal = {}): Promise<void> {
 const bury = (rival: Client) => putJob(rival).then(() => fail(queue(rival)));
 
 const putCalls: Calls = {
-  put: { make: on(queue, (it, call) => it.put('job', { ...call, delay: 1 })), result: 'true', effect: stored },
-  'a put with a key': { make: putKeyed, result: 'true', effect: stored },
+  put: { make: on(queue, (it, call) => it.put('job', { ...call, delay: 1 })), result: true, effect: stored },
+  'a put with a key': { make: putKeyed, result: true, effect: stored },
   'a duplicate put': {
     prepare: (rival) => putJob(rival).then(() => queue(rival).put('later')),
     make: putKeyed,
-    result: 'false',
+    result: false,
     outlasts: ['callTimeout'],
   },
 };
 
 const listCalls: Calls = {
-  size: { prepare: putJob, make: on(queue, (it, call) => it.size(call)), result: '1' },
-  peek: { prepare: putJob, make: on(queue, (it, call) => it.peek(call).then(valuesOf)), result: 'job' },
-  deadLetters: { prepare: bury, make: on(queue, (it, call) => it.deadLetters(call).then(valuesOf)), result: 'job' },
-  reviveAll: { prepare: bury, make: on(queue, (it, call) => it.reviveAll(call)), result: '1', effect: stored },
+  size: { prepare: putJob, make: on(queue, (it, call) => it.size(call)), result: 1 },
+  peek: { prepare: putJob, make: on(queue, (it, call) => it.peek(call).then(valuesOf)), result: ['job'] },
+  deadLetters: { prepare: bury, make: on(queue, (it, call) => it.deadLetters(call).then(valuesOf)), result: ['job'] },
+  reviveAll: { prepare: bury, make: on(queue, (it, call) => it.reviveAll(call)), result: 1, effect: stored },
 };
 
 export const callsAfter: Readonly<Record<string, Calls>> = {

@@ -1,6 +1,7 @@
 // One call meets one mishap at each of its requests in turn, after the aftermath. Whatever the recipe, the call gives
 // the right result or a fitting error, the tree agrees with that, nothing is left behind, and the instance still works.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@corral/client';
 import type { CallSignal } from '@corral/recipes';
 import { acl, checkEachAcl } from '../../contracts/recipe.ts';
@@ -15,10 +16,14 @@ export interface Call {
   readonly prepare?: (rival: Client) => Promise<unknown>;
   /** Makes an instance with the option `acl`, and returns its call. */
   readonly make: (zk: Client) => (options: CallSignal) => Promise<unknown>;
-  /** As text: its value, `held` for anything that can be released, or the code of its error. */
-  readonly result: string;
+  /** Its value, `held` for anything that can be released, or the code of its error. */
+  readonly result: unknown;
   /** What `read` gives without the call and with it. */
-  readonly effect?: { readonly read: (rival: Client) => Promise<unknown>; readonly from: string; readonly to: string };
+  readonly effect?: {
+    readonly read: (rival: Client) => Promise<unknown>;
+    readonly from: unknown;
+    readonly to: unknown;
+  };
   /** The limits for which the call may wait longer, because it waits for others or cleans up first. */
   readonly outlasts?: readonly Limit[];
   /** Further errors that the guide allows after a mishap. */
@@ -120,8 +125,8 @@ async function attempt(
   const call = make(actor.zk.scope(root, limit === 'callTimeout' ? { callTimeout } : {}));
   const start = run.clock.now();
   const [end, value] = await resultOf(call({ signal }));
-  run.record.log(`the call ends with ${end}`);
-  race.expect([result, ...fitting, ...errors].includes(end), `a call does not end with ${end}`);
+  run.record.log(`the call ends with ${String(end)}`);
+  race.expect(isOneOf(end, result, ...fitting, ...errors), `a call does not end with ${String(end)}`);
   if (limit !== undefined && !outlasts.includes(limit))
     race.expect(run.clock.now() - start <= callTimeout + requestsMs, `a call ends with its ${limit}`);
 
@@ -135,23 +140,24 @@ async function attempt(
     node.ephemeralOwner === actor.zk.session!.id && !node.path.includes('/producers/');
   race.expect(!run.nodes(path).some(isOwn), 'a call leaves no ephemeral node');
 
-  const state = String(await effect?.read(rival));
+  const state = await effect?.read(rival);
   if (effect !== undefined) {
-    const isOpen = ['ambiguous', 'Limit', ...errors].includes(end);
-    const states = end === result ? [effect.to] : isOpen ? [effect.from, effect.to] : [effect.from];
-    race.expect(states.includes(state), `a call does not leave ${state} after it ends with ${end}`);
+    const isOpen = isOneOf(end, 'ambiguous', 'Limit', ...errors);
+    const states = isOneOf(end, result) ? [effect.to] : isOpen ? [effect.from, effect.to] : [effect.from];
+    race.expect(isOneOf(state, ...states), `a call does not leave ${String(state)} after it ends with ${String(end)}`);
   }
-  if (end === result || state === effect?.to) return;
+  if (isOneOf(end, result) || (effect !== undefined && isOneOf(state, effect.to))) return;
   const [again, held] = await resultOf(call({}));
-  race.expect([result, ...errors].includes(again), `a call can be repeated, and does not end with ${again}`);
+  race.expect(isOneOf(again, result, ...errors), `a call can be repeated, and does not end with ${String(again)}`);
   if (isDisposable(held)) await held[Symbol.asyncDispose]();
 }
 
+const isOneOf = (found: unknown, ...allowed: unknown[]) => allowed.some((each) => isDeepStrictEqual(each, found));
 const isDisposable = (value: unknown): value is AsyncDisposable => Symbol.asyncDispose in Object(value);
 
-async function resultOf(call: Promise<unknown>): Promise<[text: string, value?: unknown]> {
+async function resultOf(call: Promise<unknown>): Promise<[result: unknown, value?: unknown]> {
   const end = await endOf(call);
   if (end !== 'done') return [end];
   const value = await call;
-  return [isDisposable(value) ? 'held' : String(value), value];
+  return [isDisposable(value) ? 'held' : value, value];
 }
