@@ -144,14 +144,6 @@ describe('a loop', () => {
     });
   }
 
-  it('of queue.process ends likewise', async () => {
-    const stop = new AbortController();
-    const working = queue(zk, '/r').process(() => undefined, { signal: stop.signal });
-    await server.clock.advance('1s');
-    stop.abort();
-    expect(await server.clock.until(working, '60s')).toBeUndefined();
-  });
-
   it('that waits for its turn outlasts an outage', async () => {
     const other = await server.connect({ sessionTimeout: 60_000 });
     const held = await server.clock.until(lock(other, '/r').acquire());

@@ -28,15 +28,6 @@ describe('a lease', () => {
     expect(await mine.tryAcquire(10_000)).toBeNull();
   });
 
-  it('is not taken from a concurrent winner', async () => {
-    const [mine, theirs] = both();
-    await (await mine.tryAcquire(1000))!.release();
-    const overtake = async (): Promise<void> => void (await theirs.tryAcquire(5000));
-    stage.server.faults.inject({ session: stage.zk.session!.id, op: 'set', path, do: overtake });
-    expect(await mine.tryAcquire(5000)).toBeNull();
-    expect((await mine.holder())?.id).toBe('other');
-  });
-
   it('outlasts the session that took it', async () => {
     const [mine, theirs] = both();
     await mine.tryAcquire(60_000);

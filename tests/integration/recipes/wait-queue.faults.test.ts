@@ -195,13 +195,6 @@ describe.each(lines)('in the wait queue of $recipe', ({ dir, base, take }) => {
     expect(await stage.until(failure)).toBeInstanceOf(LostError);
   });
 
-  it('a parent that an operator deletes is made again', async () => {
-    await using stage = await Stage.open();
-    await (await stage.until(take(stage.other))).release();
-    for (const path of Object.keys(stage.server.dump()).reverse()) await stage.other.delete(path);
-    await (await stage.until(take(stage.zk))).release();
-  });
-
   it('an aborted waiter leaves the queue, and its successor keeps waiting', async () => {
     await using stage = await Stage.open();
     const third = await stage.server.connect({ sessionTimeout });

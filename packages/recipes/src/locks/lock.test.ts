@@ -246,26 +246,6 @@ describe('a read/write lock', () => {
     await write.release();
   });
 
-  it('downgrades without letting a waiting writer in', async () => {
-    const { zk, other } = stage;
-    const write = await rwLock(zk, '/rw').acquireWrite();
-    let isIn = false;
-    const next = rwLock(other, '/rw')
-      .acquireWrite()
-      .then((held) => {
-        isIn = true;
-        return held;
-      });
-    await stage.server.clock.settle();
-    const read = await write.downgrade();
-    await stage.server.clock.settle();
-    expect([isIn, write.state, read.token]).toEqual([false, 'released', write.token]);
-    await read.release();
-    const held = await next;
-    expect(held.token).toBeGreaterThan(read.token);
-    await held.release();
-  });
-
   it('allows runRead inside runWrite, but not the reverse', async () => {
     const rw = rwLock(stage.zk, '/rw');
     await rw.runWrite((outer) => rw.runRead((inner) => expect(inner).toBe(outer)));

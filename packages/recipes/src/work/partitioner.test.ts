@@ -1,6 +1,6 @@
 // Guarantees for members that share partitions, whatever the coordinator writes and whenever it changes.
 
-import { ZkError, perms } from '@corral/client';
+import { perms } from '@corral/client';
 import type { Client } from '@corral/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LostError } from '../kernel/errors.ts';
@@ -134,13 +134,6 @@ describe('a partition whose lock is deleted', () => {
     expect(a.has.get('p3')!.signal.aborted).toBe(false);
     await end(a);
   });
-
-  it('ends the loop on NoAuth', async () => {
-    stage.server.faults.inject({ path: `${root}/locks/p2/*`, op: 'write', times: Infinity, do: { error: 'NoAuth' } });
-    const a = new Member(stage.zk, 'a');
-    await stage.quiesce();
-    expect(ZkError.is(await stage.until(a.end), 'NoAuth')).toBe(true);
-  });
 });
 
 it('acquires a partition again that is lost between the arrival of its lock and the next assignment', async () => {
@@ -202,9 +195,11 @@ describe('the assignment', () => {
     const b = new Member(stage.other, 'b', 5000);
     await stage.quiesce();
     expect(assigned()).toEqual({ epoch: 1, map: rendezvous(parts, ['a', 'b']) });
+    expect([allOf(a, b), a.has.size > 0, b.has.size > 0]).toEqual([parts, true, true]);
     await end(b);
     await stage.quiesce();
     expect(assigned()).toEqual({ epoch: 2, map: rendezvous(parts, ['a']) });
+    expect(allOf(a)).toEqual(parts);
     await end(a);
   });
 

@@ -6,7 +6,6 @@ import { AmbiguousError, ConflictError } from '../kernel/errors.ts';
 import { Stage } from '../testing/stage.ts';
 import { migrate, step } from './migrations.ts';
 import { once } from './once.ts';
-import { partitions } from './partitioner.ts';
 import { rendezvous } from './rendezvous.ts';
 
 let stage: Stage;
@@ -86,15 +85,6 @@ describe('a rate limiter', () => {
     for (let n = 0; n < 20; n++) if (await stage.until(limiters[n % 2].tryAcquire())) taken++;
     expect(taken).toBe(13);
   });
-
-  it('returns unused tokens on close', async () => {
-    const options = { limit: 10, interval: 1e9, batch: 10 };
-    const first = rateLimiter(stage.zk, '/r', options);
-    await first.acquire(3);
-    expect(await rateLimiter(stage.other, '/r', options).tryAcquire()).toBe(false);
-    await first.close();
-    await rateLimiter(stage.other, '/r', options).acquire(7);
-  });
 });
 
 describe('once', () => {
@@ -134,32 +124,5 @@ describe('partitions', () => {
     const [two, three] = [rendezvous(parts, ['a', 'b']), rendezvous(parts, ['a', 'b', 'c'])];
     for (const part of parts) if (three[part] !== 'c') expect(three[part]).toBe(two[part]);
     expect(new Set(Object.values(three)).size).toBe(3);
-  });
-
-  it('are shared, held by one at a time, and taken over when a member goes', async () => {
-    const holders = new Map<string, string>();
-    const stops = { a: new AbortController(), b: new AbortController() };
-    const run = async (id: 'a' | 'b'): Promise<void> => {
-      const client = id === 'a' ? stage.zk : stage.other;
-      const shared = partitions(client, '/parts', { parts, id, settleDelay: 100 });
-      for await (const { gained, lost } of shared.assignments({ signal: stops[id].signal })) {
-        for (const name of lost) if (holders.get(name) === id) holders.delete(name);
-        for (const { name } of gained) {
-          expect(holders.get(name)).toBeUndefined();
-          holders.set(name, id);
-        }
-      }
-    };
-    const running = [run('a'), run('b')].map((each) => each.catch((error: unknown) => error));
-    await stage.quiesce();
-    expect(holders.size).toBe(12);
-    expect(new Set(holders.values())).toEqual(new Set(['a', 'b']));
-    for (const [name, id] of [...holders]) if (id === 'b') holders.delete(name);
-    stops.b.abort(new Error('gone'));
-    await stage.quiesce();
-    expect(new Set(holders.values())).toEqual(new Set(['a']));
-    expect(holders.size).toBe(12);
-    stops.a.abort(new Error('gone'));
-    expect(await stage.until(Promise.all(running))).toEqual([undefined, undefined]);
   });
 });

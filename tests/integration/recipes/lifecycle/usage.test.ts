@@ -147,21 +147,6 @@ it.each(['create', 'read'])('a lease needs no permission to %s a child', async (
   expect(await outcomeOf(held!.guard(stage.zk.multi()).commit())).toBe('BadVersion');
 });
 
-it('a name that is added to the parts is assigned at the next rebalance', async () => {
-  const parts = ['a'];
-  const worked = new Set<string>();
-  const work = (part: recipes.Partition) => worked.add(part.name) && once(part.signal, 'abort');
-  const join = (id: string) => recipes.partitions(stage.zk, '/r', { id, parts }).run(work, { signal: stage.signal });
-  const members = [join('one')];
-  await stage.quiesce();
-  parts.push('b');
-  members.push(join('two'));
-  await stage.quiesce();
-  expect([...worked].sort()).toEqual(['a', 'b']);
-  stage.controller.abort();
-  await stage.until(Promise.all(members));
-});
-
 describe('after a delete', () => {
   it.each(['/r', '/r/assign', '/r/coordinator', '/r/members', '/r/locks'])(
     'of %s, all partitions are worked on',

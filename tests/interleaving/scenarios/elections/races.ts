@@ -55,7 +55,7 @@ export const termRaces: Races = {
     race.defer(async () => removed.resolve());
     let terms = 0;
     async function lead(term: Term): Promise<void> {
-      if (++terms > 1) return;
+      terms++;
       const tx = term.guard(zk.multi());
       await removed.promise;
       await tx.commit();

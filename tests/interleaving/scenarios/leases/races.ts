@@ -31,6 +31,7 @@ export const acquireRaces: Races = {
     if (race.run.pick(true, false)) await (await hold(race)).release();
     race.before({ op: 'write', path: '/r' }, () => attempt(race, race.b));
     race.expect((await attempt(race, race.a, 400)).value === null, 'a lease has one holder');
+    await isHeldBy(race, 'b', 'the winner keeps the lease');
   },
 
   async 'a lease is deleted before its marker'(race) {

@@ -125,15 +125,17 @@ export const rwLockRaces: Races = {
   async 'a writer waits behind a downgrade'(race) {
     const names = race.run.pick('curator', 'kazoo');
     const write = await rwLock(race.zk, path, { names }).acquireWrite();
-    const end = race.follow(rwLock(race.rival, path, { names }).runWrite(() => undefined));
+    const next = rwLock(race.rival, path, { names }).runWrite(({ token }) => token);
+    const end = race.follow(next);
     await race.wait();
     const read = await write.downgrade();
     await race.wait();
     race.expect(read.path.includes(names === 'kazoo' ? '__rlock__' : '__READ__'), 'the libraries see each other');
     race.expect((await rwLock(race.zk, path, { names }).tryAcquireRead()) === null, 'no reader overtakes it');
     race.expect(end() === 'pending', 'a downgrade admits no writer');
+    race.expect(write.state === 'released' && read.token === write.token, 'a downgrade keeps the token');
     await read.release();
     await race.wait();
-    race.expect(end() === 'done', 'a waiter acquires when the holder leaves');
+    race.expect(end() === 'done' && (await next) > read.token, 'a waiter acquires when the holder leaves');
   },
 };
