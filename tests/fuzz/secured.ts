@@ -1,16 +1,14 @@
 // Settings that switch TLS and SASL on, and tunnels through which a fuzzer with a valid certificate reaches the ports.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { connect, createSecureContext } from 'node:tls';
 import { keyStoreOf, localCredentials } from '@corral/server/authority';
-import { tempDir } from '../harness/fixtures.ts';
+import { suiteDir, tempDir } from '../harness/scoped.ts';
 import type { Settings } from '../harness/server.ts';
-import { afterAll } from 'vitest';
 
 interface Secured {
   /** SASL is offered and not required, so that damaged bytes reach both the exchange and the core. */
@@ -61,8 +59,6 @@ export async function secured(dir = tempDir()): Promise<Secured> {
  * it at the top level of a test file.
  */
 export async function threaded(): Promise<Secured['settings']> {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
-  const all = Object.entries((await secured(dir)).settings);
+  const all = Object.entries((await secured(suiteDir())).settings);
   return { threads: 2, ...Object.fromEntries(all.filter(([name]) => /^(client|ssl)\./.test(name))) };
 }

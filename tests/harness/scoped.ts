@@ -8,7 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, onTestFinished } from 'vitest';
 
-function dirUntil(atEnd: (remove: () => void) => void): string {
+type AtEnd = (end: () => void) => void;
+
+function dirUntil(atEnd: AtEnd): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
   atEnd(() => rmSync(dir, { recursive: true, force: true }));
   return dir;
@@ -19,15 +21,19 @@ export const tempDir = (): string => dirUntil(onTestFinished);
 /** Lasts for all tests of the current file or `describe`. */
 export const suiteDir = (): string => dirUntil(afterAll);
 
-/** Listens on a free port of 127.0.0.1, and returns the port. */
-export async function listenOnPort(server: Server & { closeAllConnections?(): void }): Promise<number> {
-  onTestFinished(() => server.close().closeAllConnections?.());
+/** Listens on a free port of 127.0.0.1, and returns the port. With `afterAll`, it lasts for the file. */
+export async function listenOnPort(
+  server: Server & { closeAllConnections?(): void },
+  atEnd: AtEnd = onTestFinished,
+): Promise<number> {
+  atEnd(() => server.close().closeAllConnections?.());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
 }
 
 /** The same, but returns `host:port`. */
-export const listening = async (server: Server): Promise<string> => `127.0.0.1:${await listenOnPort(server)}`;
+export const listening = async (server: Server, atEnd?: AtEnd): Promise<string> =>
+  `127.0.0.1:${await listenOnPort(server, atEnd)}`;
 
 /** Both ends of a TCP connection. */
 export async function socketPair(): Promise<[accepted: Socket, client: Socket]> {

@@ -1,7 +1,5 @@
 // Runs command lines in this process, against an in-process server.
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startServer } from '@corral/server';
 import type { RunningServer } from '@corral/server';
@@ -9,6 +7,7 @@ import { afterAll, beforeAll } from 'vitest';
 import type { Terminal } from '../../../packages/cli/src/lib/context.ts';
 import { run } from '../../../packages/cli/src/run.ts';
 import { noContainerSweep, shippedTimeouts } from '../../harness/server.ts';
+import { suiteDir } from '../../harness/scoped.ts';
 
 export interface Ran {
   readonly code: number;
@@ -37,12 +36,13 @@ export interface Corral {
   readonly server: RunningServer;
 }
 
+export const withAdmin = { 'admin.enableServer': true, 'admin.serverAddress': '127.0.0.1', 'admin.serverPort': 0 };
+
 /** For a whole test file: one server, and a function that runs command lines on it. */
 export function corralBesideServer(settings: Parameters<typeof startServer>[0] = {}): Corral {
-  let dataDir = '';
+  const dataDir = suiteDir();
   let server: RunningServer | undefined;
   beforeAll(async () => {
-    dataDir = await mkdtemp(join(tmpdir(), 'corral-cli-'));
     server = await startServer({
       clientPort: 0,
       dataDir,
@@ -51,10 +51,7 @@ export function corralBesideServer(settings: Parameters<typeof startServer>[0] =
       ...settings,
     });
   });
-  afterAll(async () => {
-    await server?.stop();
-    await rm(dataDir, { recursive: true, force: true });
-  });
+  afterAll(() => server?.stop());
   const corral = (args: readonly string[], around: Surroundings = {}): Promise<Ran> =>
     runLine(args, around, {
       CORRAL_SERVER: `127.0.0.1:${server!.port}`,

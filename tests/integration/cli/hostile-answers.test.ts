@@ -3,9 +3,10 @@
 import { createServer as createHttpServer } from 'node:http';
 import type { ServerResponse } from 'node:http';
 import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Server } from 'node:net';
+import { afterAll, expect, it } from 'vitest';
 import { corralBesideServer } from './corral.ts';
+import { listening } from '../../harness/scoped.ts';
 
 const corral = corralBesideServer();
 
@@ -45,32 +46,23 @@ const word = (seed: number): string =>
 
 let seed = 0;
 let behave: (response: ServerResponse) => void;
-const servers: Server[] = [];
 const reached: string[] = [];
 
-async function listen(server: Server): Promise<string> {
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  servers.push(server);
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
+const listen = (server: Server): Promise<string> => listening(server, afterAll);
 
-let [admin, client, elsewhere] = ['', '', ''];
-beforeAll(async () => {
-  admin = await listen(createHttpServer((_, response) => behave(response)));
-  client = await listen(
-    createServer((socket) => {
-      socket.on('error', () => undefined);
-      socket.once('data', () => socket.end(word(seed)));
-    }),
-  );
-  elsewhere = await listen(
-    createHttpServer((request, response) => {
-      reached.push(request.url ?? '');
-      response.end('{}');
-    }),
-  );
-});
-afterAll(() => servers.forEach((server) => server.close()));
+const admin = await listen(createHttpServer((_, response) => behave(response)));
+const client = await listen(
+  createServer((socket) => {
+    socket.on('error', () => undefined);
+    socket.once('data', () => socket.end(word(seed)));
+  }),
+);
+const elsewhere = await listen(
+  createHttpServer((request, response) => {
+    reached.push(request.url ?? '');
+    response.end('{}');
+  }),
+);
 
 const askingAdmin = (timeout = '5m'): string[][] =>
   [

@@ -1,35 +1,27 @@
 // Runs every command with terminal escape sequences in names, data, ACLs and server responses.
 
 import { writeFileSync } from 'node:fs';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import type { Command } from 'commander';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { makeProgram } from '../../../packages/cli/src/run.ts';
-import { corralBesideServer } from './corral.ts';
+import { corralBesideServer, withAdmin } from './corral.ts';
+import { listening, suiteDir } from '../../harness/scoped.ts';
 
 const evil = '\u001b]0;PWNED\u0007\u001b[31mred\u009b5m\u007f\u0008\u202egnp\u2028\rover\nFORGED line';
 /** Servers reject control characters in names, but accept bidirectional overrides. */
 const evilName = 'name\u202egnp\u2028\u200f';
 
-const corral = corralBesideServer({
-  '4lw.commands.whitelist': '*',
-  'admin.enableServer': true,
-  'admin.serverAddress': '127.0.0.1',
-  'admin.serverPort': 0,
-  extendedTypesEnabled: true,
-});
-let directory = '';
+const corral = corralBesideServer({ '4lw.commands.whitelist': '*', ...withAdmin, extendedTypesEnabled: true });
+const directory = suiteDir();
 let [word, admin] = ['', ''];
 const stops: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'corral-hostile-'));
   const client = await connect(`127.0.0.1:${corral.port}`);
   stops.push(() => client.close());
   await client.create('/h', evil);
@@ -59,7 +51,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const stop of stops) await stop();
-  await rm(directory, { recursive: true, force: true });
 });
 
 /** Mock servers that answer four-letter words and HTTP with hostile text. */
@@ -91,12 +82,7 @@ async function listen(): Promise<void> {
       JSON.stringify({ ...fields, error, path_to_session_ids: paths, connections: [fields], server_stats: fields }),
     );
   });
-  for (const server of [words, pages]) await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  [word, admin] = [words, pages].map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  stops.push(
-    () => words.close(),
-    () => pages.close(),
-  );
+  [word, admin] = await Promise.all([words, pages].map((server) => listening(server, (stop) => stops.push(stop))));
 }
 
 /** The command lines to run. `@` is replaced by the hostile text. */

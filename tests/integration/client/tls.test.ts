@@ -1,14 +1,15 @@
 // TLS as users set it up: PEM certificates, both ways, against a server of Node's own.
 
 import { readFileSync } from 'node:fs';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';
-import type { Server, TlsOptions } from 'node:tls';
-import { afterEach, describe, expect, it } from 'vitest';
+import type { TlsOptions } from 'node:tls';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../../packages/client/src/api/node.ts';
 import { tcpTransport } from '../../../packages/client/src/transport/tcp.ts';
 import { replyOk, FakeEnsemble } from '../../../packages/client/src/testing/fake-ensemble.ts';
 import { rejection } from '../../../packages/client/src/testing/setup.ts';
+import { listenOnPort } from '../../harness/scoped.ts';
 
 const pem = (name: string): Buffer =>
   readFileSync(new URL(`../../../packages/client/test-data/tls/${name}`, import.meta.url));
@@ -16,16 +17,15 @@ const ca = pem('ca.pem');
 const ofServer = { cert: pem('server.pem'), key: pem('server.key') };
 const ofClient = { cert: pem('client.pem'), key: pem('client.key') };
 
-let server: Server | undefined;
-const sockets = new Set<Socket>();
-
 /** The ensemble in memory behind a real TLS port. */
 async function listen(options: TlsOptions): Promise<number> {
   const ensemble = new FakeEnsemble();
   ensemble.handler = replyOk;
   const target = { host: 'memory', address: 'memory', port: 0 };
-  server = createServer({ ...ofServer, ...options }, (socket) => {
-    sockets.add(socket);
+  const opened: Socket[] = [];
+  onTestFinished(() => opened.forEach((socket) => socket.destroy()));
+  const server = createServer({ ...ofServer, ...options }, (socket) => {
+    opened.push(socket);
     socket.on('error', () => undefined);
     const link = ensemble.open(target, {
       opened: () => undefined,
@@ -35,16 +35,8 @@ async function listen(options: TlsOptions): Promise<number> {
     socket.on('data', (bytes) => link.send(bytes));
     socket.on('close', () => link.close());
   });
-  await new Promise<void>((resolve) => server!.listen(0, '127.0.0.1', resolve));
-  return (server.address() as AddressInfo).port;
+  return await listenOnPort(server);
 }
-
-afterEach(async () => {
-  for (const socket of sockets) socket.destroy();
-  sockets.clear();
-  await new Promise((resolve) => server?.close(resolve) ?? resolve(undefined));
-  server = undefined;
-});
 
 describe('TLS', () => {
   it('takes the certificates of both sides as PEM', async () => {

@@ -1,9 +1,7 @@
 // The first command of the README, and the commands that it suggests.
 
 import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
@@ -15,9 +13,8 @@ import { until } from '../../harness/wait.ts';
 import { undoAsInReadme } from '../cli/history/readme.ts';
 
 test('`npm start` prints the server addresses and suggests working commands', async () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'corral-start-'));
   const [client, admin] = await freePorts(2);
-  const args = ['--client-port', `${client}`, '--admin-port', `${admin}`, '--data-dir', dataDir];
+  const args = ['--client-port', `${client}`, '--admin-port', `${admin}`, '--data-dir', tempDir()];
   const started = spawn(process.execPath, [join(root, 'tools/start.mjs'), ...args], { cwd: root });
   const ended = new Promise((resolve) => started.once('close', resolve));
   try {
@@ -40,7 +37,6 @@ test('`npm start` prints the server addresses and suggests working commands', as
   } finally {
     started.kill('SIGTERM');
     await ended;
-    rmSync(dataDir, { recursive: true, force: true });
   }
 });
 

@@ -2,7 +2,7 @@
 
 import { readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { errorCodes } from '@corral/protocol';
 import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
 import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
@@ -13,20 +13,14 @@ import { connectRequest } from '../../harness/wire/wire.ts';
 import { WireClient, openAcl } from './wire.ts';
 
 let dataDir: string;
-let running: RunningServer[] = [];
 
 beforeEach(() => {
   dataDir = tempDir();
 });
 
-afterEach(async () => {
-  await Promise.all(running.map((server) => server.stop()));
-  running = [];
-});
-
 async function start(settings: FlatSettings = {}): Promise<RunningServer> {
   const server = await startServer({ clientPort: 0, dataDir, maxSessionTimeout: 300_000, ...settings });
-  running.push(server);
+  onTestFinished(() => server.stop());
   return server;
 }
 
@@ -43,7 +37,6 @@ describe('a server', () => {
     expect(await again.text('/kept')).toBe('value');
     const { response } = await again.call('exists', { path: '/mine', watch: false });
     expect(response?.stat.ephemeralOwner).toBe(client.sessionId);
-    again.socket.destroy();
   });
 
   it('takes snapshots by count, and restarts from the newest plus the later log', async () => {
@@ -56,7 +49,6 @@ describe('a server', () => {
     const second = await start();
     const again = await WireClient.open(second.port);
     for (let i = 0; i < 200; i += 17) expect(await again.text(`/n${i}`)).toBe(String(i));
-    again.socket.destroy();
   });
 
   it('refuses a data directory that another server uses', async () => {
@@ -69,7 +61,6 @@ describe('a server', () => {
     const clients = [await WireClient.open(server.port), await WireClient.open(server.port)];
     await expect(WireClient.open(server.port)).rejects.toThrow();
     expect(await clients[0].create('/a', '')).toMatchObject({ err: 0 });
-    for (const client of clients) client.socket.destroy();
   });
 
   it('stops without acknowledging anything when the log cannot be written', async () => {
@@ -103,7 +94,6 @@ describe('a server', () => {
     });
     expect(await other.create('/meanwhile', '')).toMatchObject({ err: 0 });
     expect((await big).err).toBe(0);
-    for (const client of [one, other]) client.socket.destroy();
   });
 
   it('answers an unknown session with no session', async () => {
@@ -123,7 +113,6 @@ describe('a server', () => {
     const acl = [{ perms: 31, id: { scheme: '__proto__', id: 'x' } }];
     const refused = await client.call('setACL', { path: '/constructor', acl, version: -1 });
     expect(refused.err).toBe(errorCodes.InvalidAcl);
-    client.socket.destroy();
   });
 
   it('keeps TTL nodes when started without extendedTypesEnabled', async () => {
@@ -135,7 +124,6 @@ describe('a server', () => {
     const second = await start();
     const again = await WireClient.open(second.port);
     expect((await again.call('exists', { path: '/ttl', watch: false })).err).toBe(0);
-    again.socket.destroy();
   });
 
   it('downloads and restores a snapshot over HTTP, and the restore survives a restart', async () => {
@@ -162,7 +150,6 @@ describe('a server', () => {
     expect(await again.text('/then')).toBe('old');
     expect(await again.text('/since')).toBeUndefined();
     expect(await again.text('/later')).toBe('kept');
-    again.socket.destroy();
   });
 
   it('gives an invented user on this machine the rights that it has without a login', async () => {
@@ -183,7 +170,6 @@ describe('a server', () => {
     const acl = [{ perms: 31, id: { scheme: 'digest', id: 'somebody:hash' } }];
     await client.call('create', { path: '/closed', data: null, acl, flags: 0 });
     expect(await ask('snapshot')).toBe(403);
-    client.socket.destroy();
   });
 
   it('refuses a log directory that another server uses', async () => {
@@ -201,6 +187,5 @@ describe('a server', () => {
     const refused = await fetch(`${first.adminUrls[0]}/commands/restore`, { method: 'POST', headers, body });
     expect(refused.status).toBe(500);
     expect(await client.text('/here')).toBe('still');
-    client.socket.destroy();
   });
 });

@@ -1,14 +1,12 @@
 // The runner itself: a replay that passes everything would prove nothing.
 
 import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { replay } from './vectors.ts';
 import type { Step } from './vectors.ts';
+import { listenOnPort } from '../../harness/scoped.ts';
 
 const frame = '00000004cafebabe';
-const servers: Server[] = [];
-afterEach(() => servers.splice(0).forEach((server) => server.close()));
 
 /** A server that answers every chunk with fixed bytes. */
 async function answering(hex: string, then: 'keep' | 'close' = 'keep'): Promise<number> {
@@ -19,9 +17,7 @@ async function answering(hex: string, then: 'keep' | 'close' = 'keep'): Promise<
       else socket.write(Buffer.from(hex, 'hex'));
     });
   });
-  servers.push(server);
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return (server.address() as AddressInfo).port;
+  return await listenOnPort(server);
 }
 
 async function errorOf(port: number, step: Partial<Step>): Promise<string | undefined> {

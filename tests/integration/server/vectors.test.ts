@@ -1,9 +1,7 @@
 // Corral answers the recorded conversations with Apache ZooKeeper 3.9 byte for byte, alone and as any member of an
 // ensemble. The scenarios share one server and run in file order: the first needs a fresh tree.
 
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer } from '@corral/server';
 import type { FlatSettings, RunningServer } from '@corral/server';
@@ -13,6 +11,7 @@ import type { ServingRole } from './serving-ensemble.ts';
 import { replay } from './vectors.ts';
 import type { Vectors } from './vectors.ts';
 import { sampled } from '../../harness/tier.ts';
+import { suiteDir } from '../../harness/scoped.ts';
 
 const recorded = new URL('../../../packages/server/test-data/client-vectors.json', import.meta.url);
 /** Drops the recorded time limits, so that machine load cannot fail the test. */
@@ -46,17 +45,13 @@ function settingsOf(server: Vectors['server']): FlatSettings {
 }
 
 describe('the recorded client protocol', () => {
-  let dataDir = '';
+  const dataDir = suiteDir();
   let server: RunningServer | undefined;
 
   beforeAll(async () => {
-    dataDir = await mkdtemp(join(tmpdir(), 'corral-vectors-'));
     server = await startServer({ ...settingsOf(vectors.server), clientPort: 0, dataDir });
   });
-  afterAll(async () => {
-    await server?.stop();
-    await rm(dataDir, { recursive: true, force: true });
-  });
+  afterAll(() => server?.stop());
 
   it('has 44 scenarios', () => expect(vectors.scenarios).toHaveLength(44));
 

@@ -3,12 +3,7 @@
 import { connect } from '@corral/client';
 import { describe, expect, it } from 'vitest';
 import { startEnsemble } from '../../../packages/testing/src/index.ts';
-
-const codeOf = (promise: Promise<unknown>): Promise<string> =>
-  promise.then(
-    () => 'none',
-    (error: unknown) => (error as { code: string }).code,
-  );
+import { codeOf } from '../../harness/errors.ts';
 
 describe('an ensemble in memory', () => {
   it('has at least one member, and a whole number of them', async () => {

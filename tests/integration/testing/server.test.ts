@@ -5,6 +5,7 @@ import type { Client } from '@corral/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { startServer } from '../../../packages/testing/src/index.ts';
 import type { LeakReport, TestEvent, TestServer } from '../../../packages/testing/src/index.ts';
+import { codeOf } from '../../harness/errors.ts';
 
 let server: TestServer;
 let zk: Client;
@@ -17,13 +18,6 @@ afterEach(async () => {
   await zk.close();
   await server[Symbol.asyncDispose]();
 });
-
-/** The code of the error that a promise rejects with. */
-const codeOf = (promise: Promise<unknown>): Promise<string> =>
-  promise.then(
-    () => 'none',
-    (error: unknown) => (error as { code: string }).code,
-  );
 
 describe('a server in memory', () => {
   it('serves a client without any port', async () => {

@@ -1,12 +1,12 @@
 // Ensemble status, computed from srvr responses recorded from ZooKeeper 3.9.5. One test uses real sockets.
 
 import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { askServer, clusterStatus, readAdmin, readSrvr } from '@corral/server/cluster';
 import type { ServerFacts } from '@corral/server/cluster';
 import { collect } from '../../../../packages/cli/src/ensemble/discovery.ts';
 import { statusText } from '../../../../packages/cli/src/commands/cluster/status-text.ts';
+import { listenOnPort } from '../../../harness/scoped.ts';
 
 const srvr = (mode: string, zxid: string): string =>
   `Zookeeper version: 3.9.5-b9a5f2ef1ee0e4ea4ae7ef9d1a2f9b8f5c9c1fd5, built on 2025-11-05 09:10 UTC\n` +
@@ -187,27 +187,23 @@ describe('cluster status', () => {
 });
 
 describe('a queried server', () => {
-  let server: Server | undefined;
-  afterEach(() => server?.close());
-  const listening = (answer: string | null): Promise<{ host: string; port: number }> =>
-    new Promise((resolve) => {
-      server = createServer((socket) => {
-        socket.on('error', () => undefined);
-        socket.on('data', () => answer !== null && socket.end(answer));
-      }).listen(0, '127.0.0.1', () => resolve({ host: '127.0.0.1', port: (server!.address() as AddressInfo).port }));
+  async function listening(answer: string | null): Promise<{ host: string; port: number }> {
+    const server = createServer((socket) => {
+      socket.on('error', () => undefined);
+      socket.on('data', () => answer !== null && socket.end(answer));
     });
+    return { host: '127.0.0.1', port: await listenOnPort(server) };
+  }
 
   it('answers in time or counts as unreachable', async () => {
     expect(await askServer(await listening(srvr('leader', '0x1')), 300_000)).toMatchObject({
       mode: 'leader',
       zxid: 1n,
     });
-    server?.close();
     expect(await askServer(await listening(null), 100)).toEqual({
       kind: 'unreachable',
       reason: 'no answer within 0.1 s',
     });
-    server?.close();
     const closed = await listening('');
     expect(await askServer(closed, 300_000)).toEqual({
       kind: 'not serving',

@@ -7,8 +7,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { freePort } from '../../../harness/ports.ts';
-import { tempDir } from '../../../harness/scoped.ts';
+import { listening, tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 import { virtualTime } from '../virtual-time.ts';
 
@@ -67,11 +66,9 @@ describe('completion', () => {
 
   it('gives up on a silent server after one second', async () => {
     const clock = virtualTime();
-    const [silent, port] = [createServer((socket) => socket.resume()), await freePort()];
-    await once(silent.listen(port, '127.0.0.1'), 'listening');
-    const ran = corral(['complete', '--', 'ls', '-s', `127.0.0.1:${port}`, '/']);
+    const silent = createServer((socket) => socket.resume());
+    const ran = corral(['complete', '--', 'ls', '-s', await listening(silent), '/']);
     await once(silent, 'connection');
-    silent.close();
     await clock.advance(1001);
     expect(await ran).toMatchObject({ code: 0, out: '' });
   });

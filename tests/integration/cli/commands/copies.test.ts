@@ -3,17 +3,12 @@
 import { chmod, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { suiteDir } from '../../../harness/scoped.ts';
-import { corralBesideServer } from '../corral.ts';
+import { corralBesideServer, withAdmin } from '../corral.ts';
 import { writeAtomically } from '../../../../packages/cli/src/lib/atomic-file.ts';
 
-const corral = corralBesideServer({
-  'admin.enableServer': true,
-  'admin.serverAddress': '127.0.0.1',
-  'admin.serverPort': 0,
-  extendedTypesEnabled: true,
-});
+const corral = corralBesideServer({ ...withAdmin, extendedTypesEnabled: true });
 const directory = suiteDir();
 
 const refused = (words: string) => ({ code: 2, err: expect.stringContaining(words) as string });
@@ -52,8 +47,7 @@ const startOther = async () => (await import('@corral/testing')).startServer({ t
 
 describe('ephemeral nodes', () => {
   it('are never overwritten, and never make a copy fail halfway', async () => {
-    const client = await connect(`127.0.0.1:${corral.port}`);
-    onTestFinished(() => client.close());
+    await using client = await connect(`127.0.0.1:${corral.port}`);
     await client.create('/live', '');
     await client.create('/live/own', 'theirs', { mode: 'ephemeral' });
     await client.create('/live/extra', '');

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { tempDir } from '../../../harness/fixtures.ts';
 import { eventually } from '../../../harness/wait.ts';
-import { corralBesideServer } from '../corral.ts';
+import { corralBesideServer, withAdmin } from '../corral.ts';
 import type { Corral } from '../corral.ts';
 import { sampled } from '../../../harness/tier.ts';
 
@@ -15,12 +15,7 @@ const timeoutMs = 300_000;
 const longSessions = { minSessionTimeout: timeoutMs, maxSessionTimeout: timeoutMs };
 
 const large = corralBesideServer({ ...longSessions, 'jute.maxbuffer': 10 << 20 });
-const usual = corralBesideServer({
-  ...longSessions,
-  'admin.enableServer': true,
-  'admin.serverAddress': '127.0.0.1',
-  'admin.serverPort': 0,
-});
+const usual = corralBesideServer({ ...longSessions, ...withAdmin });
 const limited = corralBesideServer({ 'budget.perAddress': 100 });
 
 async function succeeds(corral: Corral, line: string, file = ''): Promise<string> {

@@ -4,7 +4,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, stat } from 'node:fs/promises';
 import { connect as connectTo, createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -13,18 +12,13 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findings } from '@corral/server/cluster';
 import { runKey } from '../../../../packages/cli/src/commands/dev/keys.ts';
 import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
-import { tempDir } from '../../../harness/scoped.ts';
-import { corralBesideServer } from '../corral.ts';
+import { listening, tempDir } from '../../../harness/scoped.ts';
+import { corralBesideServer, withAdmin } from '../corral.ts';
 import { virtualTime } from '../virtual-time.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 
-const corral = corralBesideServer({
-  '4lw.commands.whitelist': 'srvr,mntr,cons,wchp,ruok',
-  'admin.enableServer': true,
-  'admin.serverAddress': '127.0.0.1',
-  'admin.serverPort': 0,
-});
+const corral = corralBesideServer({ '4lw.commands.whitelist': 'srvr,mntr,cons,wchp,ruok', ...withAdmin });
 const json = async (...args: string[]): Promise<unknown> => JSON.parse((await corral([...args, '-o', 'json'])).out);
 const admin = (): string => new URL(corral.server.adminUrls[0]).host;
 
@@ -100,10 +94,7 @@ describe('corral doctor', () => {
         client.on('error', () => server.destroy());
       });
     });
-    await once(relay.listen(0, '127.0.0.1'), 'listening');
-    const { port } = relay.address() as AddressInfo;
-    const { code, out } = await corral(['doctor', '-s', `127.0.0.1:${port}`]);
-    relay.close();
+    const { code, out } = await corral(['doctor', '-s', await listening(relay)]);
     expect(code).toBe(1);
     expect(out).toContain('without a response');
     expect(out).toContain('none too large');

@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import type { Command } from 'commander';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { askAsReader } from '../../../../packages/cli/src/admin-client/reader-login.ts';
 import { flagsForServers, withConnection } from '../../../../packages/cli/src/connection/advice.ts';
 import type { Context } from '../../../../packages/cli/src/lib/context.ts';
@@ -37,6 +37,8 @@ const refusing =
     response.writeHead(status, { 'content-type': `application/${isApi ? 'problem+' : ''}json`, connection: 'close' });
     response.end(JSON.stringify(isApi ? { status, detail: error } : { command: 'any', error }));
   };
+
+afterEach(() => void vi.unstubAllGlobals());
 
 const words = ['mntr', 'cons', 'conf', 'envi', 'ruok', 'wchs'];
 const notWhitelisted = 'mntr is not executed because it is not in the whitelist.\n';
@@ -193,7 +195,6 @@ describe('a word that is not in the whitelist', () => {
       const fields = url.includes('/conf') ? configuration(Number(server.split(':')[1]), hasLogin) : { znode_count: 5 };
       return Promise.resolve(Response.json({ command: 'any', ...fields }));
     });
-    onTestFinished(() => void vi.unstubAllGlobals());
     const { code, out, err } = await run(`mntr -s ${server} --auth digest:ann:hush`);
     expect([code, out !== '', err.includes('--admin')], err).toEqual([expected, expected === 0, expected !== 0]);
   });
@@ -208,14 +209,12 @@ describe('a word that is not in the whitelist', () => {
     answers.vote = JSON.stringify({ start_id: 'own', ...vote(port) });
     const neighbor = { command: 'any', start_id: 'other', client_port: port, client_ports: [port] };
     vi.stubGlobal('fetch', () => Promise.resolve(Response.json(neighbor)));
-    onTestFinished(() => void vi.unstubAllGlobals());
     expect(await run(`mntr -s ${server}`)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(reason) });
   });
 
   it('fails as unserved if the server has no quorum, whatever its admin port says', async () => {
     const server = await clientPort(notWhitelisted, { srvr: notServing });
     vi.stubGlobal('fetch', () => Promise.resolve(new Response('<html>', { status: 500 })));
-    onTestFinished(() => void vi.unstubAllGlobals());
     const err = expect.stringContaining(`${server} is not currently serving`);
     expect(await run(`mntr -s ${server}`)).toMatchObject({ code: 3, err });
   });
@@ -249,7 +248,6 @@ it.each([
     sent.push(new Headers(headers).get('authorization'));
     return Promise.resolve(Response.json({ error: 'Not authorized' }, { status: 403 }));
   });
-  onTestFinished(() => void vi.unstubAllGlobals());
   const target = { server: host, auth: [{ scheme: 'digest', id: 'super:hush' }], tls: undefined };
   await askAsReader({ host, port: 1 }, 'cons', { target }, 300_000);
   expect(sent).toEqual(expected);
@@ -266,7 +264,6 @@ it.each([
     const denial = { error: 'Not authenticated', ...(!mayAccept && { advice: 'use HTTPS' }) };
     return Promise.resolve(Response.json(denial, { status: 401 }));
   });
-  onTestFinished(() => void vi.unstubAllGlobals());
   expect((await run(line)).code).not.toBe(0);
   expect(sent).not.toEqual([]);
   expect(sent.join().includes('hush')).toBe(mayAccept);

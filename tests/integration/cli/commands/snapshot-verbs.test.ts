@@ -5,16 +5,10 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { listening, suiteDir } from '../../../harness/scoped.ts';
-import { corralBesideServer } from '../corral.ts';
+import { corralBesideServer, withAdmin } from '../corral.ts';
 import type { Ran } from '../corral.ts';
 
-const corral = corralBesideServer({
-  'admin.enableServer': true,
-  'admin.serverAddress': '127.0.0.1',
-  'admin.serverPort': 0,
-  'admin.rateLimiterIntervalInMS': 0,
-  extendedTypesEnabled: true,
-});
+const corral = corralBesideServer({ ...withAdmin, 'admin.rateLimiterIntervalInMS': 0, extendedTypesEnabled: true });
 const directory = suiteDir();
 
 const admin = (): string[] => ['--admin', new URL(corral.server.adminUrls[0]).host];

@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { run } from '../../../../packages/cli/src/run.ts';
 import { tempDir } from '../../../harness/fixtures.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { flipByte } from '../../server/api/operations.ts';
@@ -131,16 +130,13 @@ describe('undo', () => {
   });
 
   it('notices a node that is recreated while the prompt waits', async () => {
-    const { zk, zxid, text, env, admin } = await scene();
+    const { zk, corral, zxid, text } = await scene();
     await zk.create('/a', 'old');
-    async function* stdin() {
+    async function stdin(): Promise<string> {
       await zk.multi().delete('/a').create('/a', 'new').commit();
-      yield 'y';
+      return 'y';
     }
-    const silent = { write: () => undefined };
-    const streams = { stdout: silent, stderr: silent, stdin: Object.assign(stdin(), { isTTY: true }) };
-    const unused = { readFile: () => Promise.reject(new Error('no file')), interrupted: () => AbortSignal.any([]) };
-    expect(await run(`undo ${zxid()} ${admin}`.split(' '), { env, ...streams, ...unused })).toBe(6);
+    expect((await corral(`undo ${zxid()}`, { tty: true, stdin })).code).toBe(6);
     expect(await text('/a')).toBe('new');
   });
 });

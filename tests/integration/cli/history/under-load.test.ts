@@ -3,11 +3,12 @@
 
 import { once } from 'node:events';
 import { createConnection, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { opcodes } from '@corral/protocol';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { startServer } from '../../../harness/fixtures.ts';
 import { Random } from '../../../harness/random.ts';
+import { listening } from '../../../harness/scoped.ts';
 import { kindUnderTest, seed, sized } from '../../../harness/tier.ts';
 import { runLine } from '../corral.ts';
 import { Application, login } from './application.ts';
@@ -40,10 +41,7 @@ async function proxy(port: number, beforeMulti: () => Promise<Fate>): Promise<st
     }
     upstream.destroy();
   };
-  const server = createServer({ noDelay: true }, (client) => void forward(client)).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  onTestFinished(() => void server.close());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return await listening(createServer({ noDelay: true }, (client) => void forward(client)));
 }
 
 /** Up to three rounds, each of one operator or of two at once. Any of them may be interrupted. */

@@ -1,20 +1,15 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClientConnection } from '../../../../packages/server/src/net/client-connection.ts';
 import { descriptorOf, directBytesMax } from '../../../../packages/server/src/net/direct-write.ts';
+import { socketPair } from '../../../harness/scoped.ts';
 
 /** Both ends of a connection. The client reads nothing until it is asked to. */
 async function pair(): Promise<{ link: ClientConnection; client: Socket }> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [socket] = (await once(server, 'connection')) as [Socket];
-  server.close();
+  const [socket, client] = await socketPair();
   socket.on('error', () => undefined);
-  onTestFinished(() => [socket, client].forEach((one) => one.destroy()));
   return { link: new ClientConnection(0, socket), client };
 }
 

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { parseEnsembleConfig } from '@corral/protocol';
 import { MemberPorts } from '../../../../packages/server/src/host/member-ports.ts';
@@ -10,6 +10,7 @@ import { ClientListener } from '../../../../packages/server/src/net/client-liste
 import { MainSockets } from '../../../../packages/server/src/net/main-sockets.ts';
 import { PeerAllowlist } from '../../../../packages/server/src/net/peer-allowlist.ts';
 import { freePort, freePorts } from '../../../harness/ports.ts';
+import { listenOnPort } from '../../../harness/scoped.ts';
 import { until } from '../../../harness/wait.ts';
 import { mockLookup } from './mock-lookup.ts';
 
@@ -20,10 +21,8 @@ afterEach(() => {
 });
 
 async function taken(): Promise<{ server: Server; port: number }> {
-  const server = createServer().listen(0, host);
-  await once(server, 'listening');
-  opened.push(server);
-  return { server, port: (server.address() as AddressInfo).port };
+  const server = createServer();
+  return { server, port: await listenOnPort(server) };
 }
 
 async function connected(port: number): Promise<Socket> {

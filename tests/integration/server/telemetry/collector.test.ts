@@ -3,13 +3,13 @@
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { Counter } from '../../../../packages/server/src/metrics/registry.ts';
 import { Collector, collectorLimits } from '../../../../packages/server/src/tracing/collector.ts';
 import { otlpCodec } from '../../../../packages/server/src/tracing/otlp.ts';
 import { childOf, sharedIds } from '../../../../packages/server/src/tracing/span.ts';
 import { until } from '../../../harness/wait.ts';
+import { listening } from '../../../harness/scoped.ts';
 
 const spans = (length: number) => Array.from({ length }, () => childOf(sharedIds(1), 'apply', 1, 2));
 
@@ -20,11 +20,10 @@ async function collectorOf(
 ) {
   const seen = { requests: 0, log: '' };
   const server = createServer((from, to) => from.resume().on('end', () => answer(to, ++seen.requests)));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
   const [exported, dropped] = [new Counter(), new Counter()];
   const collector = new Collector(
     {
-      url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`,
+      url: `http://${await listening(server)}/v1/traces`,
       headers: { authorization: 'Bearer hunter2' },
       codec: otlpCodec({}),
       request,
@@ -34,10 +33,7 @@ async function collectorOf(
     },
     { ...collectorLimits, interval: 1, intervalMax: 4, stop: 20, request: 300_000, ...limits },
   );
-  onTestFinished(async () => {
-    await collector.stop();
-    server.close().closeAllConnections();
-  });
+  onTestFinished(() => collector.stop());
   return { collector, server, seen, counts: () => [exported.value, dropped.value] };
 }
 

@@ -1,17 +1,17 @@
 import { once } from 'node:events';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { Descriptors, takeHandle } from '../../../../packages/server/src/threads/descriptors.ts';
+import { listenOnPort } from '../../../harness/scoped.ts';
 
 it('a stale handle is closed only while no file uses its descriptor number', async () => {
-  const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  onTestFinished(() => void (client.destroy(), server.close()));
+  const server = createServer({ pauseOnConnect: true });
+  const client = connect(await listenOnPort(server), '127.0.0.1');
+  onTestFinished(() => void client.destroy());
   const [accepted] = (await once(server, 'connection')) as [Socket];
   const descriptors = new Descriptors();
   const { fd, closed } = descriptors.detach(takeHandle(accepted));
