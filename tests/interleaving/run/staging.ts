@@ -22,15 +22,17 @@ export function afterEvents(scenario: Scenario, races: Races, prepare?: Script):
   return Object.assign(play, { setUp: scenario.setUp, races: { ...scenario.races, ...races } });
 }
 
-/** For a scenario that draws one of several courses, and judges events itself. Each is a race, named after its function. */
-export function withCourses<Course extends { readonly name: string }>(
-  courses: readonly Course[],
+/** For a scenario that draws one of several courses, and judges events itself. Each course is a race too. */
+export function withCourses<Course>(
+  courses: readonly (readonly [title: string, course: Course])[],
   play: (run: Run, draw: () => Course) => Promise<void>,
 ): Scenario {
-  const races = Object.fromEntries(courses.map((course) => [course.name, ({ run }: Race) => play(run, () => course)]));
+  const races = Object.fromEntries(
+    courses.map(([title, course]) => [title, ({ run }: Race) => play(run, () => course)]),
+  );
   const prepare: Script = (race) => Promise.resolve(race.allow(patienceMs));
   const scenario: Scenario = (run) =>
-    run.variants ? playRace(run, races, prepare) : play(run, () => run.pick(...courses));
+    run.variants ? playRace(run, races, prepare) : play(run, () => run.pick(...courses)[1]);
   return Object.assign(scenario, { races });
 }
 

@@ -107,7 +107,13 @@ async function outlastsStop(caller: Caller): Promise<void> {
   expect(isReported, 'an error after the stop timeout becomes a warning');
 }
 
-const endings = [throws, outlastsHold, releasesEarly, finishesAfterStop, outlastsStop];
+const endings = [
+  ['a callback throws', throws],
+  ['a callback outlasts its hold', outlastsHold],
+  ['a callback releases early', releasesEarly],
+  ['a callback finishes after a stop', finishesAfterStop],
+  ['a callback outlasts the stop timeout', outlastsStop],
+] as const;
 
 export const callbacks = (kind: Kind): Scenario =>
   withCourses(endings, async (run, draw) => {

@@ -162,18 +162,19 @@ function releasesInOutage({ run, actor }: Holder): Promise<number> {
   return Promise.resolve(Infinity);
 }
 
-const fates: readonly Fate[] = [
-  reconnects,
-  isCutOff,
-  isCutOff,
-  isPaused,
-  isDeleted,
-  isDeleted,
-  isClosed,
-  releasesInOutage,
-  returnsLate,
-  isRefusedRelease,
-  releasesTwice,
+/** A repeated entry is drawn more often. */
+const fates: readonly (readonly [string, Fate])[] = [
+  ['a holder reconnects in time', reconnects],
+  ['a holder is cut off', isCutOff],
+  ['a holder is cut off', isCutOff],
+  ['a holder is paused', isPaused],
+  ['the node of a holder is deleted', isDeleted],
+  ['the node of a holder is deleted', isDeleted],
+  ['the client of a holder is closed', isClosed],
+  ['a holder releases in an outage', releasesInOutage],
+  ['a holder returns late', returnsLate],
+  ['a release is refused', isRefusedRelease],
+  ['a holder releases twice', releasesTwice],
 ];
 
 /** A downgrade is a write of the session that holds the lock. */
