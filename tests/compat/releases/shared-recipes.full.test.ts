@@ -45,7 +45,7 @@ async function store(writer: recipes.Config<number>, value: number): Promise<voi
   try {
     await writer.update(() => value);
   } catch (error) {
-    if ((error as client.ZkError).ambiguous !== true) throw error;
+    if (!(error as client.ZkError).ambiguous) throw error;
     await store(writer, value);
   }
 }
