@@ -40,6 +40,7 @@ export async function socketPair(): Promise<[accepted: Socket, client: Socket]> 
   const server = createServer();
   const client = connect(await listenOnPort(server), '127.0.0.1');
   const [accepted] = (await once(server, 'connection')) as [Socket];
+  server.close(); // a test may rely on the reuse of descriptors
   onTestFinished(() => [accepted, client].forEach((socket) => socket.destroy()));
   return [accepted, client];
 }
