@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import * as recipes from '@corral/recipes';
 import { afterAll, expect, test } from 'vitest';
 import * as aliases from '../../packages/recipes/src/aliases.ts';
-import { isFull, isLong, seed as firstSeed, sized } from '../harness/tier.ts';
+import { isLong, seed as firstSeed, sized } from '../harness/tier.ts';
 import { share } from '../simulation/campaign/pool.ts';
 import { Explorer, replayCommand } from './campaign.ts';
 import { scenarios } from './scenarios/all.ts';
@@ -42,7 +42,7 @@ test.each(['client.update', 'lease.contended', 'queue.order', 'lock.acquire'])(
   },
 );
 
-test.each(isFull ? names : ['queue.process', 'lock.run'])(
+test.each(isLong ? names : ['queue.process', 'lock.run'])(
   '%s replays in a new thread, await for await',
   async (scenario) => {
     await using fresh = new Explorer();
