@@ -14,7 +14,8 @@ import { expectOneScreen, finishLesson } from './lessons.ts';
 import type { Tab } from './tab.ts';
 
 const built = join(root, 'packages', 'console', 'dist');
-const sizeMax = 250_000;
+/** The explorer's 250 kB of sizes.full.test.ts, and 15 kB for what the console's pages share with it: Preact, styles and licenses. */
+const sizeMax = 250_000 + 15_000;
 
 const traceOf = (tab: Tab): Promise<string> => tab.page.locator('.trace').innerText();
 
@@ -148,7 +149,7 @@ test('one script plays a lesson from disk, in Chinese and narrow', async () => {
   await tab.screenshot('explorer-embedded');
 });
 
-test('that script is at most 250 kB, compressed', () => {
+test('that script is at most 265 kB, compressed', () => {
   const size = gzipSync(readFileSync(join(built, 'explorer', 'explorer.js'))).length;
   assert(size <= sizeMax, `it has ${size} bytes`);
 });
