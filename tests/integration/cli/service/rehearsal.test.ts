@@ -186,3 +186,12 @@ test("a relative dataDir must lead to ZooKeeper's data from here too", async () 
   expect(await problems({ dataDir: 'kept' })).toMatch(/dataDir is relative.* Write dataDir=\/.*\/kept$/);
   expect(await problems()).toBe('');
 });
+
+test('a relative dataDir keeps its escaped backslashes', async () => {
+  const name = String.raw`D:\zookeeper\data`;
+  fs.mkdirSync(join(cwd, name));
+  await runApache();
+  expect(await problems({ dataDir: name.replaceAll('\\', '\\\\') })).toContain(
+    `would use ${join(process.cwd(), name)}.`,
+  );
+});

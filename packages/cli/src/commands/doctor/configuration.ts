@@ -98,9 +98,9 @@ async function review(argv: string[], java: Inspected, own: ProcessState, option
 }
 
 /** The unit of `init --from` keeps ZooKeeper's working directory. Any other start has that of its caller. */
-function relativeDirectories({ config, sources, initialText }: LoadedConfig, cwd: string): string[] {
+function relativeDirectories({ config, sources, configFile }: LoadedConfig, cwd: string): string[] {
   return (['dataDir', 'dataLogDir'] as const).flatMap((name) => {
-    const written = reviewLines(initialText)?.findLast(({ key }) => key === name)?.value;
+    const written = reviewLines(textOf(configFile!))?.findLast(({ key }) => key === name)?.value;
     if (written === undefined || isAbsolute(written)) return [];
     const here = resolve(cwd, written);
     if (physical(here) === physical(config[name])) return [];
