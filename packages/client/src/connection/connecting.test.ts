@@ -246,6 +246,20 @@ describe('closing', () => {
     expect(await write).toMatchObject({ code: 'SessionExpired' });
   });
 
+  it('drains the removal of a watch no longer than callTimeout', async () => {
+    const { client, clock, ensemble } = await setUp({ callTimeout: 300 });
+    const stop = new AbortController();
+    await client.get('/x', { watch: () => undefined, signal: stop.signal });
+    ensemble.behaviors.set('a', 'refuses');
+    ensemble.link.isUnresponsive = true;
+    stop.abort();
+    ensemble.link.fail();
+    const closing = client.close({ drain: true });
+    await clock.advance(300);
+    expect(client.state).toBe('closed');
+    await closing;
+  });
+
   it('drains no longer than its time limit', async () => {
     const { client, clock, ensemble } = await setUp();
     ensemble.behaviors.set('a', 'refuses');

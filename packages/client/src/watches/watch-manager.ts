@@ -3,7 +3,7 @@
 import { addWatchModes, watcherTypes } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { OneShotKind, PersistentKind, WatchListener, Watcher } from '../calls/watch-registry.ts';
-import type { CallOptions } from '../connection/call-options.ts';
+import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Root } from '../data/chroot.ts';
 import { onAbort } from '../lib/abort.ts';
@@ -134,7 +134,8 @@ export class WatchManager {
     if (stillNeeded || (machine.state !== 'connected' && machine.state !== 'readonly')) return;
     // Servers before 3.9 do not know the persistent types: they would log an error, and keep the watch.
     const isLast = persistentKinds.some((kind) => kind === table) && !machine.watches.has(watcher.path, localKinds.any);
-    this.#forget(watcher.path, isLast ? 'any' : table).catch((error: unknown) => {
+    // This is background work without a timeout, which must not hold up a drain through an outage.
+    this.#forget(watcher.path, isLast ? 'any' : table, { alwaysQueue: true }).catch((error: unknown) => {
       // Ignore a failed removeWatches: the client discards events of the leftover watch. Rethrow only bugs.
       if (!ZkError.is(error)) throw error;
     });
@@ -147,7 +148,7 @@ export class WatchManager {
     await this.#forget(full, kind, options);
   }
 
-  async #forget(path: string, kind: RemoveKind, options: CallOptions = {}): Promise<void> {
+  async #forget(path: string, kind: RemoveKind, options: SubmitOptions): Promise<void> {
     const request = { path, type: watcherTypes[kind] };
     await this.#connection.submit(makeCall('removeWatches', { request, path, map: () => undefined }), options);
   }
