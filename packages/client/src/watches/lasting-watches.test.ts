@@ -1,5 +1,6 @@
 import { errorCodes, eventTypes, watcherTypes, xids } from '@corral/protocol';
 import { expect, it } from 'vitest';
+import { replyOk } from '../testing/fake-ensemble.ts';
 import { setUp } from '../testing/setup.ts';
 import { needOf } from './lasting-watches.ts';
 
@@ -54,4 +55,20 @@ it('the persistent watch is given up if a server cannot restore it', async () =>
   await clock.advance(2000);
   expect(ensemble.link.ops).toEqual(['setWatches']);
   expect(client.stats().watches).toBe(1);
+});
+
+it('a server that fails at a persistent watch is asked once for each connection', async () => {
+  const { client, ensemble, clock } = await setUp();
+  ensemble.handler = (received, link) =>
+    received.op === 'addWatch' ? link.raw(received.xid, errorCodes.MarshallingError) : replyOk(received, link);
+  const { signal } = new AbortController();
+  for (let connection = 0; connection < 2; connection++) {
+    for (const path of ['/x', '/x', '/y']) {
+      client.forRecipes.keepWatch(path, () => undefined, signal);
+      await clock.settle();
+    }
+    expect(ensemble.link.ops.filter((op) => op === 'addWatch')).toHaveLength(1);
+    ensemble.link.fail();
+    await clock.advance(1000);
+  }
 });

@@ -9,6 +9,7 @@ import type { SubmitOptions } from '../connection/call-options.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Root } from '../data/chroot.ts';
 import { onAbort } from '../lib/abort.ts';
+import { ZkError } from '../lib/errors.ts';
 import type { FourLetterWords } from '../transport/four-letter.ts';
 import type { WatchManager } from './watch-manager.ts';
 
@@ -47,6 +48,8 @@ export class LastingWatches {
   readonly #watchers = new WeakMap<AbortSignal, Map<string, Watcher>>();
   #asked: { readonly connections: number; readonly need: Promise<Need> } | null = null;
   #isCurrentServer: boolean;
+  /** The number of the connection whose server has no persistent watches, whatever its version. */
+  #unsupportedOn: number | null = null;
 
   /** Without `words`, the servers count as current. */
   constructor(connection: Connection, watchManager: WatchManager, words: FourLetterWords | null) {
@@ -60,6 +63,7 @@ export class LastingWatches {
   async keep({ root, path, listener, signal }: LastingWatch, options: SubmitOptions): Promise<void> {
     const need = this.#isCurrentServer ? 'once' : await this.#ask();
     if (need === 'never' || signal.aborted) return;
+    if (this.#unsupportedOn !== null && this.#unsupportedOn === this.#connection.stats.connections) return;
     const full = root.full(path);
     // In 3.8, it would also replace the recursive watch of its node.
     if (need === 'afterEachRead' && this.#connection.machine.watches.has(full, ['persistentRecursive'])) return;
@@ -82,8 +86,10 @@ export class LastingWatches {
     watchers.set(full, watcher);
     try {
       await this.#watchManager.arm(watcher, path, { ...options, signal });
-    } catch {
+    } catch (error) {
       watchers.delete(full);
+      // ZooKeeper answers so with WatchManagerOptimized, and logs a stack trace each time.
+      if (ZkError.is(error, 'MarshallingError')) this.#unsupportedOn = this.#connection.stats.connections;
     }
   }
 
