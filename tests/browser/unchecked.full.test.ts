@@ -15,6 +15,8 @@ test('a follower calls the member that it cannot check unknown, and says nothing
     expect(await tab.page.locator('main').innerText()).not.toMatch(/problem|failure|may fail|lag \d/);
   }
   await tab.sees(`the state of server ${other.sid} (127.0.0.1) is unknown`);
+  // The members share a host, so its own report must not count for the others.
+  expect(await tab.page.locator('main').innerText()).not.toMatch(/has the server id|✓ Settings/);
   await tab.button('中文').click();
   await tab.sees('服务中（1 台状态未知）', 'header');
   await tab.screenshot('overview-unchecked');

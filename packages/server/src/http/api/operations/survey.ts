@@ -66,7 +66,7 @@ export class Survey {
       const endpoint = member && endpointOf(member, ensemble!, parts);
       if (endpoint && id !== ensemble?.sid) endpoints.set(address, endpoint);
     }
-    const own = status.members.find(({ id }) => id === (ensemble?.sid ?? null))?.address ?? 'this server';
+    const own = ownName(status, ensemble?.sid ?? null);
     const [{ reports, resolved }, lagging] = await Promise.all([
       this.#inquiry.reports(status, endpoints, new Map([[own, ownReport(parts)]])),
       laggingMembers(status, ({ address }) => {
@@ -76,6 +76,13 @@ export class Survey {
     ]);
     return { status, reports: withoutNamespaces(reports), resolved, lagging };
   }
+}
+
+/** The key of this server's report. Members on one host share their address if their client ports are unknown. */
+function ownName({ members }: ClusterStatus, sid: number | null): string {
+  const address = members.find(({ id }) => id === sid)?.address;
+  const isShared = members.some((other) => other.id !== sid && other.address === address);
+  return address === undefined || isShared ? 'this server' : address;
 }
 
 function ownReport({ facts }: Parts): Report {
