@@ -161,6 +161,15 @@ export class AdminPorts {
     return askAdmin(port, port.port, this.timeout, port, (one) => this.fetch(one));
   }
 
+  /** Runs a step that needs one member, any one. If it fails, the ports that earlier steps found silent are asked too. */
+  async withAnyMember<T>(step: () => Promise<T>): Promise<T> {
+    if (this.#silence.hosts.length === 0) return step();
+    return step().catch(() => {
+      this.retry();
+      return step();
+    });
+  }
+
   /** Forgets which ports were silent. Returns true if a request has had no response since, so that `find` may help. */
   retry(): boolean {
     const hasFailed = this.#hasFailed;

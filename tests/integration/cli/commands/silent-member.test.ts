@@ -44,6 +44,17 @@ it.each([
   expect(own.split(`${silent}: no answer within`), err).toHaveLength(2);
 });
 
+it('a restore checks its result on the only member, although that has missed one request before', async () => {
+  await corral(['create', '/late']);
+  await corral(['rm', '/late']);
+  const answering = fetch;
+  vi.stubGlobal('fetch', (url: string, init: RequestInit) =>
+    answering(url.includes('delete_watchers') ? `http://${silent}` : url, init),
+  );
+  const { code, err } = await corral(['restore', '/late', '-y', '--admin', new URL(corral.server.adminUrls[0]).host]);
+  expect([waits, code], err).toEqual([1, 0]);
+});
+
 it('top asks again for each screen', async () => {
   await run('top clients --count 3 --every 1ms');
   expect(waits).toBe(3);

@@ -73,7 +73,9 @@ export async function openHistory({
   if (backup !== undefined) return (await import('./from-backup.ts')).openBackup(backup, history, context, memoryMax);
   if (dataDir === undefined) {
     const { openMembers } = await import('./from-server.ts');
-    const { archive, labels, failed } = await openMembers(ports, await ports.find(admin), memoryMax);
+    const { archive, labels, failed } = await ports.withAnyMember(async () =>
+      openMembers(ports, await ports.find(admin), memoryMax),
+    );
     for (const why of linesOf(ports.unmentioned(failed))) warn(context, `reading the history without ${why}`);
     return { archive, labels };
   }
