@@ -44,6 +44,9 @@ export class LongReplies implements ChangeGuard {
   readonly #lists: OpenLists;
   /** The connections that have a `queue`. The one that got a slice last is the last. */
   readonly #connections = new Set<Connection>();
+  /** The same connections, in the order in which their queues began. */
+  readonly #byAge = new Set<Connection>();
+  #isTurnOfOldest = false;
   /** By node: 1 if a multiRead may still need it. A write to any other node then costs no search. */
   #isWanted = new Uint8Array(0);
 
@@ -85,6 +88,7 @@ export class LongReplies implements ChangeGuard {
   #queueOf(connection: Connection): ReplyQueue {
     if (this.#connections.size === 0) addGuard(this.#source.tree, this);
     this.#connections.add(connection);
+    this.#byAge.add(connection);
     connection.link.holdEnd?.(true);
     return (connection.queue ??= new ReplyQueue(connection.link.out));
   }
@@ -98,13 +102,21 @@ export class LongReplies implements ChangeGuard {
     if (connection.queue !== undefined && this.#hasRoom(connection)) this.#source.work.ask();
   }
 
-  /** Writes the next slices, with about `unitsMax` of work. Returns the connections whose queue has ended. */
+  /**
+   * Writes the next slices, with about `unitsMax` of work. Returns the connections whose queue has ended.
+   *
+   * While that is too little for all, every other turn serves the oldest first. With equal shares alone, the replies to a
+   * herd would all end late. Java counts only a whole frame as a sign of life, so all would time out and ask again.
+   */
   turn(unitsMax: number): Connection[] {
     const { work } = this.#source;
     const spentMax = work.spent + unitsMax;
     const finished: Connection[] = [];
-    for (const connection of [...this.#connections].filter((one) => this.#hasRoom(one))) {
+    const order = this.#isTurnOfOldest ? this.#byAge : this.#connections;
+    this.#isTurnOfOldest = false;
+    for (const connection of [...order].filter((one) => this.#hasRoom(one))) {
       if (work.spent >= spentMax) {
+        this.#isTurnOfOldest = order !== this.#byAge;
         work.ask();
         break;
       }
@@ -158,6 +170,7 @@ export class LongReplies implements ChangeGuard {
     connection.queue!.release();
     connection.queue = undefined;
     this.#connections.delete(connection);
+    this.#byAge.delete(connection);
     if (this.#connections.size > 0) return;
     removeGuard(this.#source.tree, this);
     this.#isWanted = new Uint8Array(0);

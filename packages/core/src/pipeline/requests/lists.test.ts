@@ -235,3 +235,39 @@ test('replies near the limit of a Java client are counted, also those in slices'
   });
   expect(counts).toEqual([0, 1, 1, 1]);
 });
+
+// Java takes only a whole frame as a sign of life. If all replies ended together, all clients would time out and ask again.
+describe('more long replies than a turn can serve', () => {
+  const scarce = { thresholds: { ...thresholds, clientUnitsPerTurn: 80 } };
+
+  /** The turn in which each client gets the end of its reply. */
+  function turnsUntilReply(world: MemoryReplica, clients: readonly TestClient[]): number[] {
+    const turns = clients.map(() => 0);
+    for (const { link } of clients) link.unstick();
+    for (let turn = 1; world.tree.guard !== undefined && turn < 10_000; turn++) {
+      const before = clients.map(({ link }) => link.arrived.length);
+      world.step({ kind: 'turn' });
+      for (const [at, { link }] of clients.entries()) if (link.arrived.length > before[at]) turns[at] = turn;
+    }
+    expect(clients.map((client) => client.replies().length)).toEqual(clients.map(() => 1));
+    return turns;
+  }
+
+  test.each(lists.filter(([name]) => name !== 'getEphemerals'))('to %s end one after the other', (_, ask) => {
+    const { world } = withChildren(numbered(100), scarce);
+    const herd = Array.from({ length: 40 }, () => stuckOn(world, ask));
+    const turns = turnsUntilReply(world, herd);
+    const last = Math.max(...turns);
+    expect(turns.filter((turn) => turn <= last / 2).length).toBeGreaterThanOrEqual(herd.length / 5);
+  });
+
+  test('do not hold back a shorter one that comes later', () => {
+    const { world, writer } = withChildren(numbered(200), scarce);
+    writer.create('/narrow');
+    for (const name of numbered(12)) writer.create(`/narrow/${name}`);
+    const herd = Array.from({ length: 10 }, () => stuckOn(world, getChildren));
+    const late = stuckOn(world, (client) => client.submit('getChildren', { path: '/narrow', watch: false }));
+    const [own, ...others] = turnsUntilReply(world, [late, ...herd]);
+    expect(own).toBeLessThan(Math.min(...others));
+  });
+});
