@@ -104,7 +104,8 @@ describe('learners that lag', () => {
   });
 
   test.each(['follower', 'observer'])('get the answer to a sync after the writes before it: %s', (kind) => {
-    const world = started({ observers: 1 });
+    // The tree is larger than the lag, or a SNAP would be shorter for the follower.
+    const world = started({ observers: 1, nodes: 100 });
     world.serve(world.remote);
     const slow = kind === 'follower' ? world.followers[0] : world.remote[0];
     const client = slow.connect({ timeoutMs: 1e6 });
@@ -140,14 +141,14 @@ describe('learners that lag', () => {
     world.expectRecovery();
   });
 
-  test('are dropped as voters if they stay further behind than a SNAP is long', () => {
+  test('are dropped as voters if they stay further behind than a SNAP is long, for one syncLimit', () => {
     const world = started({ observers: 1 });
     world.serve(world.remote);
     const slow = [world.followers[0], world.remote[0]];
     const connected = () => world.learners().map(({ connection }) => connection);
     const before = connected();
     world.round(slow, 100, 30);
-    for (let i = 0; i < 4 * 29; i++) world.round(slow, 2080, 1);
+    for (let i = 0; i < 4 * 4; i++) world.round(slow, 2080, 1);
     expect(connected()).toEqual(before);
     for (let i = 0; i < 4 * 2; i++) world.round(slow, 2080, 1);
     const kept = world.learners().filter(({ connection }) => before.includes(connection));

@@ -26,13 +26,16 @@ export function isNeeded(learner: LearnerProgress, { learners, local }: Leading)
   return !local.quorums.isQuorum((sid) => sid === local.options.sid || isSyncedFollower(others, sid));
 }
 
-/** A voter may use the learners' budget for a burst. But if another voter fails, all writes wait until it has caught up. */
+/**
+ * A voter may use the learners' budget for a burst, but only briefly: once another voter fails, it cannot be dropped any
+ * more, and all writes wait until it has caught up.
+ */
 function whyLagsTooLong(learner: LearnerProgress, leading: Leading, { local, app }: RoleParts): string | undefined {
   const { now, options, quorums } = local;
   const bytesMax = voterLagBytesMax(options, app.treeBytes);
   const isFarBehind = quorums.isVoter(learner.sid) && learner.queue.sharedBytes - app.pipeline.bytesInFlight > bytesMax;
   learner.farBehindSince = isFarBehind ? Math.min(learner.farBehindSince, now) : Infinity;
-  const limitMs = corralAckSyncLimits * options.syncLimitMs;
+  const limitMs = options.syncLimitMs;
   if (now - learner.farBehindSince <= limitMs || isNeeded(learner, leading)) return undefined;
   return `send backlog exceeds ${bytesMax} bytes for over ${limitMs} ms, so a new synchronization is shorter`;
 }
