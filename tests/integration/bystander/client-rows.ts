@@ -239,7 +239,7 @@ const leakRows: Row<MemorySite>[] = [
       const restore = (wire: Wire) => wire.call(op.setWatches, restoreWatches(0n, [], [newPath(20_000)]));
       const holder = await logIn(offender.site, offender);
       const { watches } = offender.site.pipeline(offender.role).ctx;
-      if (offender.index === 0) while (watches.bytes < 200_000) await restore(holder);
+      if (offender.index === 0) while (watches.bytes < 225_000) await restore(holder);
       else await offender.site.sleep(2000);
       const hold = persist(offender, () => Promise.all([holder.request(op.ping), offender.site.sleep(1000)]));
       await Promise.all([hold, flood(offender, {}, restore)]);

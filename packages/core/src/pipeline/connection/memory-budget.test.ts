@@ -137,24 +137,24 @@ describe('watches', () => {
     },
   );
 
-  test.each(['watchBytesMax', 'watchTotalBytesMax'])(
-    'are restored up to twice %s, and then the connection closes',
-    (limit) => {
-      const world = new MemoryReplica({ [limit]: 2000 });
-      const { watches } = world.replica.pipeline.ctx;
-      const client = world.connect();
-      const refused = (world.probe.refused = vi.fn());
-      let peak = 0;
-      for (let i = 0; i < 100 && !client.isClosed; i++) {
-        client.submit('setWatches', { relativeZxid: 99n, data: [], exist: [`/${i}`], child: [] });
-        world.settle();
-        expect(client.replies().map(({ err }) => err)).toEqual(client.isClosed ? [] : [0]);
-        peak = Math.max(peak, watches.bytes);
-      }
-      expect([client.isClosed, Math.floor(peak / 500)]).toEqual([true, 8]);
-      expect(refused).toHaveBeenCalledWith('10.0.0.1', 'watches', { setting: limit, bytes: peak, bytesMax: 2000 });
-    },
-  );
+  test.each([
+    ['watchBytesMax', 4000],
+    ['watchTotalBytesMax', 4500],
+  ])('are restored up to twice %s with its reserve, and then the connection closes', (limit, bytesMax) => {
+    const world = new MemoryReplica({ [limit]: 2000 });
+    const { watches } = world.replica.pipeline.ctx;
+    const client = world.connect();
+    const refused = (world.probe.refused = vi.fn());
+    let peak = 0;
+    for (let i = 0; i < 100 && !client.isClosed; i++) {
+      client.submit('setWatches', { relativeZxid: 99n, data: [], exist: [`/${i}`], child: [] });
+      world.settle();
+      expect(client.replies().map(({ err }) => err)).toEqual(client.isClosed ? [] : [0]);
+      peak = Math.max(peak, watches.bytes);
+    }
+    expect([client.isClosed, 500 * Math.floor(peak / 500)]).toEqual([true, bytesMax]);
+    expect(refused).toHaveBeenCalledWith('10.0.0.1', 'watches', { setting: limit, bytes: peak, bytesMax: 2000 });
+  });
 
   test('of a closed connection do not count against the limit while they await the sweep', () => {
     const world = new MemoryReplica({ watchTotalBytesMax: 400_000 });

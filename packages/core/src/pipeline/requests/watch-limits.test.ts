@@ -22,7 +22,7 @@ function restore(client, exist) {
 /** A client from a failed member brings so many watches that it is disconnected if it sends more. */
 function failOver(world) {
   const client = world.connect();
-  while (world.replica.inspect().watches.bytes < 2 * watchTotalBytesMax)
+  while (world.replica.inspect().watches.bytes < 2 * (watchTotalBytesMax + reserveBytes))
     restore(client, Array.from({ length: 1000 }, newPath));
 }
 
@@ -84,6 +84,26 @@ describe.each([
     expect(watches.bytes).toBeGreaterThan(before);
     expect(watches.bytes).toBeLessThanOrEqual((hasFailover ? before : watchTotalBytesMax + 200) + reserveBytes);
   });
+});
+
+test('a member that has used its reserve takes over all watches of another such member', () => {
+  const [failed, survivor] = [0, 1].map(() => {
+    const world = new MemoryReplica({ watchTotalBytesMax });
+    const lists = Array.from({ length: 20 }, () => {
+      const client = world.connect();
+      const paths = [];
+      for (let path = newPath(); client.exists(path, true).err !== errorCodes.BadArguments; path = newPath())
+        paths.push(path);
+      return paths;
+    });
+    return { world, lists };
+  });
+  const refused = failed.lists.filter((paths) => {
+    const client = survivor.world.connect();
+    restore(client, paths);
+    return client.isClosed;
+  });
+  expect(refused).toHaveLength(0);
 });
 
 test('the reserve does not raise the limit of a connection', () => {

@@ -30,10 +30,12 @@ export function reachedWatchLimit(
   factor = 1,
 ): WatchLimit | undefined {
   const totalMax = options.watchTotalBytesMax || Infinity;
-  if (watches.bytes >= factor * totalMax) watches.sweep(swept.atLimit);
+  // Both members of a failover may have used their reserves.
+  const fullBytes = factor === 1 ? totalMax : factor * totalMax * (1 + reserveShare);
+  if (watches.bytes >= fullBytes) watches.sweep(swept.atLimit);
   watches.admittedBytes = Math.min(watches.admittedBytes, watches.bytes);
   const ownBytes = watches.bytesOf(connection.id);
-  const isFull = watches.bytes >= factor * totalMax;
+  const isFull = watches.bytes >= fullBytes;
   const lacksRoom = isFull && ownBytes + addedBytes > allowanceOf(watches, totalMax);
   if (lacksRoom || ownBytes >= factor * (options.watchBytesMax || Infinity)) {
     stats.watchesRefused++;
