@@ -11,7 +11,7 @@ import type { AdminPort, AdminResult, Fetch, Port, ServerFacts } from '@corral/s
 import { queryTimeoutMs, serversOf, withEndpoints } from '../connection/servers.ts';
 import type { Target } from '../connection/target.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
-import { isDenied } from './failures.ts';
+import { AdminError, isDenied } from './failures.ts';
 import type { Failure, Result } from './failures.ts';
 import { anonymous, checkHeader, hasPassword, headersFor, identityOf, isPrivate, isSafeFor } from './passwords.ts';
 import { noLogin, saslLoginOf, withoutTls } from './passwords.ts';
@@ -164,7 +164,8 @@ export class AdminPorts {
   /** Runs a step that needs one member, any one. If it fails, the ports that earlier steps found silent are asked too. */
   async withAnyMember<T>(step: () => Promise<T>): Promise<T> {
     if (this.#silence.hosts.length === 0) return step();
-    return step().catch(() => {
+    return step().catch((error: unknown) => {
+      if (!(error instanceof AdminError)) throw error;
       this.retry();
       return step();
     });
