@@ -2,6 +2,9 @@
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
+import { reviewLines } from '@corral/server';
+import type { ReviewedSetting } from '@corral/server';
+import type { InvalidText } from '@corral/server/text';
 import type { Env } from '../lib/context.ts';
 import { UsageError, fileProblem } from '../lib/exit-codes.ts';
 import { decodeFile } from '../lib/user-input.ts';
@@ -9,16 +12,20 @@ import { decodeFile } from '../lib/user-input.ts';
 const bytesMax = 1 << 16;
 
 /** The text with LF line ends. An unusable file counts as empty, and is added to `doubts`. */
-export function textOf(file: string, doubts: string[] = []): string {
+export function textOf(file: string, doubts: string[] = [], invalid: InvalidText = 'mark'): string {
   try {
     const stat = statSync(file);
     if (!stat.isFile() || stat.size > bytesMax) throw new UsageError(`${file} is not a file of at most 64 KiB`);
-    return decodeFile(file, readFileSync(file), 'mark').replaceAll('\r\n', '\n');
+    return decodeFile(file, readFileSync(file), invalid).replaceAll('\r\n', '\n');
   } catch (error) {
     doubts.push(fileProblem(error) ?? (error as Error).message);
     return '';
   }
 }
+
+/** The settings of a zoo.cfg, decoded as the server does. An unusable file has none. */
+export const settingsIn = (configFile: string): ReviewedSetting[] =>
+  reviewLines(textOf(configFile, [], 'latin1')) ?? [];
 
 /** The lines of a script, with comments and messages blanked. */
 export const codeOf = (file: string, doubts?: string[]): string[] =>

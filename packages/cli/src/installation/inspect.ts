@@ -2,10 +2,9 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { reviewLines } from '@corral/server';
 import type { JavaOption } from '@corral/server';
 import type { ProcessState } from '../lib/context.ts';
-import { debianFilesIn, locate, physical, startFilesIn, textOf } from './files.ts';
+import { debianFilesIn, locate, physical, settingsIn, startFilesIn } from './files.ts';
 import { readInstallation, withOptions } from './installation.ts';
 import type { Installation } from './installation.ts';
 import { expandOptions, propertiesOf, splitFlags } from './java-options.ts';
@@ -83,7 +82,7 @@ export function binDirBeside(configFile: string): string | undefined {
 }
 
 const dataDirOf = (configFile: string): string =>
-  reviewLines(textOf(configFile))?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
+  settingsIn(configFile).findLast(({ key }) => key === 'dataDir')?.value ?? '';
 
 /** Trusts only a process of the data's owner. Another user could fake one to inject a superuser. */
 export const runningOn = (configFile: string): JavaProcess | undefined =>

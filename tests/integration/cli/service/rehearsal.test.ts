@@ -195,3 +195,10 @@ test('a relative dataDir keeps its escaped backslashes', async () => {
     `would use ${join(process.cwd(), name)}.`,
   );
 });
+
+test('a relative dataDir in Latin-1 is read as the server reads it', async () => {
+  fs.mkdirSync(join(cwd, 'données'));
+  await runApache();
+  fs.writeFileSync(join(cwd, 'conf/zoo.cfg'), `dataDir=données\nclientPort=${ports[0]}\n`, 'latin1');
+  expect(await doctor()).toContain(`would use ${join(process.cwd(), 'données')}.`);
+});

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
-import { ConfigError, loadConfig, reviewLines, voteNotes } from '@corral/server';
+import { ConfigError, loadConfig, voteNotes } from '@corral/server';
 import type { LoadedConfig } from '@corral/server';
 import { propertyValue } from '@corral/server/text';
-import { isImageConfig, physical, textOf } from '../../installation/files.ts';
+import { isImageConfig, physical, settingsIn, textOf } from '../../installation/files.ts';
 import { inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
 import type { InspectOptions, Inspected } from '../../installation/inspect.ts';
 import { serverEnv } from '../../installation/installation.ts';
@@ -100,7 +100,7 @@ async function review(argv: string[], java: Inspected, own: ProcessState, option
 /** The unit of `init --from` keeps ZooKeeper's working directory. Any other start has that of its caller. */
 function relativeDirectories({ config, sources, configFile }: LoadedConfig, cwd: string): string[] {
   return (['dataDir', 'dataLogDir'] as const).flatMap((name) => {
-    const written = reviewLines(textOf(configFile!))?.findLast(({ key }) => key === name)?.value;
+    const written = settingsIn(configFile!).findLast(({ key }) => key === name)?.value;
     if (written === undefined || isAbsolute(written)) return [];
     const here = resolve(cwd, written);
     if (physical(here) === physical(config[name])) return [];

@@ -3,10 +3,11 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { ConfigError, loadConfig, lookUpOwnHost, reviewConfig, reviewLines, reviewSetting } from '@corral/server';
+import { ConfigError, loadConfig, lookUpOwnHost, reviewConfig, reviewSetting } from '@corral/server';
 import type { LoadedConfig } from '@corral/server';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { changedDefaults } from '../migrate/defaults.ts';
+import { settingsIn } from '../../installation/files.ts';
 import { accountIn, inspectAdvice, inspectInstallation, ownerOf } from '../../installation/inspect.ts';
 import type { InspectOptions, Inspected } from '../../installation/inspect.ts';
 import { serverEnv } from '../../installation/installation.ts';
@@ -80,7 +81,7 @@ async function hostOf(configFile: string, java: Inspected, options: InspectOptio
   load(inputWith(flags));
   const { loaded, notes } = load(inputWith(properties));
   const owner = ownerOf(loaded.config.dataDir)!;
-  const set = (reviewLines(loaded.initialText) ?? []).concat(used).map(({ key }) => key);
+  const set = [...settingsIn(configFile), ...used].map(({ key }) => key);
   const machine = words.filter((flag) => flag.startsWith('-X')).map((flag) => flag.split('=')[0]);
   const [user, group] = [nameIn('/etc/passwd', owner.uid), nameIn('/etc/group', owner.gid)];
   const program = [process.execPath, ...(isSea() ? [] : [process.argv[1]])];
