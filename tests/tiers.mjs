@@ -70,6 +70,7 @@ export const parts = {
     mocked: process.platform === 'win32' ? ['server', 'cli'] : [],
     shared: true,
   },
+  // Not `shared`: a module that one file has replaced would stay replaced for the next.
   'unit-mocks': {
     tiers: ['quick'],
     paths: [
@@ -77,9 +78,10 @@ export const parts = {
       ...under('packages/cli/src', 'commands/console/members.'),
       ...under('packages/server/src', 'platform/platform. storage/node-files. storage/node-storage.'),
       'packages/server/src/config-tools/review-reconfig.',
+      'packages/console/src/explorer/narration.',
+      ...under('bench', 'generator/etcd/load-etcd. generator/generator. suites/compare/measure.'),
     ],
     mocked: ['server', 'cli'],
-    shared: true,
   },
   repository: { tiers: ['quick'], paths: ['tests/repository/'], reads: everything, shared: true },
 

@@ -1,4 +1,4 @@
-// Runs before each test file. Files share workers, so one that mocks a module must neither get nor leave cached modules.
+// Runs before each test file. One that mocks a module must neither get nor leave cached modules.
 
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';

@@ -30,6 +30,11 @@ test('every test runs at its largest size in the release gate, in `platforms` or
   expect(omitted).toEqual([]);
 });
 
+test('a test that mocks a module has a worker of its own, or the mock could outlast it', () => {
+  const mocking = files.filter((file) => file.includes('.test.') && /^vi\.mock\(/m.test(read(file)));
+  expect(mocking.filter((file) => parts[partOf(file)].shared)).toEqual([]);
+});
+
 test('a test that mocks a module loads its package as source, or the mock would have no effect', () => {
   const mocking = files.filter(
     (file) => /^(tests|packages)\/(?!console).*\.test\.ts$/.test(file) && /^vi\.mock\(/m.test(read(file)),
