@@ -45,10 +45,13 @@ async function storedNames({ adminPort }: Server): Promise<string[][]> {
   const child = start(prometheus, flags, { cwd: dir, stdio: ['ignore', 'ignore', 'inherit'] });
   onTestFinished(async () => void (await stop(child, 'SIGKILL')));
   const namesOf = async (name: string): Promise<string[]> => {
-    const answer = await fetch(`http://${address}/api/v1/label/__name__/values?match[]={job="${name}"}`);
-    const { data } = (await answer.json()) as { data: string[] };
-    expect(data).toContain('znode_count');
-    return data;
+    // A query sees whole scrapes. The list of label values would also show the first part of one that is being stored.
+    const query = new URLSearchParams({ query: `count by (__name__) ({job="${name}"})` });
+    const answer = await fetch(`http://${address}/api/v1/query?${query.toString()}`);
+    const { data } = (await answer.json()) as { data: { result: { metric: Record<string, string> }[] } };
+    const names = data.result.map(({ metric }) => metric['__name__']);
+    expect(names).toContain('znode_count');
+    return names;
   };
   return eventually(() => Promise.all(['plain', 'renamed'].map(namesOf)));
 }
