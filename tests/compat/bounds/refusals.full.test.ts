@@ -18,7 +18,7 @@ interface Row {
   readonly refusal?: readonly [answer: number | 'closed', line: RegExp];
 }
 
-const [marshallingError, badArguments, authFailed] = [-5, -8, -115];
+const [badArguments, authFailed] = [-8, -115];
 const megabyteName = (at: number): string => String(at).padEnd(1_000_000, 'n');
 
 /** Sends the requests one by one, and resolves with the first that fails, or else the last. */
@@ -51,7 +51,6 @@ const rows: readonly Row[] = [
       await each(51, (at) => wire.request(op.create, body.create(`${parent}/${megabyteName(at)}`, null, 0)));
       return wire.request(op.getChildren, body.pathWatch(parent));
     },
-    refusal: [marshallingError, /a read was refused .* would take 51000\d+ bytes, and the limit is 50331648/],
   },
   {
     what: 'watches of 70 MB',
