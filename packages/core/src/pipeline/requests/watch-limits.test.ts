@@ -106,6 +106,15 @@ test('a member that has used its reserve takes over all watches of another such 
   expect(refused).toHaveLength(0);
 });
 
+test('clients that return after an election do not open a second reserve', () => {
+  const world = new MemoryReplica({ watchTotalBytesMax });
+  const { watches } = world.replica.inspect();
+  const returned = world.connect();
+  while (watches.bytes < watchTotalBytesMax + reserveBytes / 2) restore(returned, Array.from({ length: 20 }, newPath));
+  for (let i = 0; i < 100; i++) leak([world.connect()]);
+  expect(watches.bytes).toBeLessThanOrEqual(watchTotalBytesMax + reserveBytes);
+});
+
 test('the reserve does not raise the limit of a connection', () => {
   const world = new MemoryReplica({ watchTotalBytesMax, watchBytesMax: 200 });
   const client = world.connect();

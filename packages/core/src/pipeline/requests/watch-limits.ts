@@ -51,8 +51,10 @@ export function reachedWatchLimit(
  */
 function allowanceOf(watches: WatchTable, totalMax: number): number {
   const reserve = totalMax * reserveShare;
-  // The reserve lies above what was admitted without it, because restored watches alone can reach twice the limit.
-  const unused = Math.max(0, Math.max(totalMax, watches.admittedBytes) + reserve - watches.bytes);
+  // After a failover, restored watches alone can exceed limit and reserve, which then lies above them. Less than that may be
+  // this member's own clients, back from an election: a new reserve each time would grow beyond what another can take over.
+  const base = watches.admittedBytes > totalMax + reserve ? watches.admittedBytes : totalMax;
+  const unused = Math.max(0, base + reserve - watches.bytes);
   return unused * connectionShare * (unused / reserve);
 }
 
