@@ -337,9 +337,10 @@ export class AdminPorts {
     const isElsewhere = reported === undefined ? isAbsent === true : reported.port !== first.port;
     if (isElsewhere && reported !== undefined && failure !== undefined && report.failure !== undefined)
       return { ...reported, doubt: report, failure: report.failure };
-    const secure = { ...first, tls: endpoint.tls };
+    const reportedTls = isElsewhere ? undefined : reported?.tls;
+    const secure = { ...first, tls: endpoint.tls ?? reportedTls };
     const mayUpgrade = guess === 'https' && first.tls === undefined && secure.tls !== undefined && !isSilence(failure);
-    const port = mayUpgrade && (await offersHttps(secure, this.#queryMs)) ? secure : first;
+    const port = mayUpgrade && (await offersHttps(secure, this.#queryMs, reportedTls !== undefined)) ? secure : first;
     if (!isElsewhere || ![identityOf(this.target), saslLoginOf(this.target) ?? noLogin].some(hasPassword))
       return { ...port, doubt: report };
     const withheld = `the password was not sent, because the server reports otherwise (${reason}): name its AdminServer with --admin`;

@@ -19,6 +19,9 @@ export const bySettings = {
 export const onLoopback =
   "by default an AdminServer listens on loopback only: run the command on the server's machine, or set admin.serverAddress";
 
+export const onCertificates =
+  "the admin port's certificate must be valid for that host: if a private CA signed it, set NODE_EXTRA_CA_CERTS to the CA's file (docs/guide/operate/admin-port.md)";
+
 /** The lines to print after `error`; none unless it, or its cause, is an AdminError. */
 export async function adminAdvice(error: Error, { target, timeout }: GlobalOptions): Promise<string[]> {
   const failed = [error, error.cause].find((one) => one instanceof AdminError);
@@ -37,13 +40,15 @@ export async function adminAdvice(error: Error, { target, timeout }: GlobalOptio
     const hasFailed = settings !== 'open' || code === 'ConnectFailed';
     return addresses.length > 0 && hasFailed ? [advise(addresses.join(', '))] : [];
   });
-  const isTotal = failed === error && code === 'ConnectFailed';
+  const isDistrusted = failures.some(({ listener }) => listener === 'distrusted');
+  const isTotal = failed === error && code === 'ConnectFailed' && !isDistrusted;
   return [
     ...(isTotal ? ['no AdminServer responded: name them with --admin host:port,...'] : []),
     ...(silent.length > 0
       ? [`check that the server at ${silent.join(', ')} runs, and that no firewall drops its packets`]
       : []),
     ...(isTotal && hasClosed && specific.length === 0 ? [onLoopback] : specific),
+    ...(isDistrusted && specific.length === 0 ? [onCertificates] : []),
     ...(alternative === undefined ? [] : [alternative]),
   ];
 }

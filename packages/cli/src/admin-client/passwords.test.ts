@@ -14,6 +14,8 @@ interface Server {
   readonly vote?: object;
   /** The origin that refuses connections. */
   readonly closed?: string;
+  /** The error code of every TLS handshake. */
+  readonly handshake?: string;
 }
 
 const network = vi.hoisted(() => ({ server: {} as Server, received: new Set<string>() }));
@@ -24,6 +26,8 @@ vi.mock('@corral/server/cluster', async (original) => {
   const fake: Cluster.Fetch = (url, { headers }) => {
     const { origin, pathname } = new URL(url);
     if (origin === network.server.closed) return Promise.reject(new Error('connection refused'));
+    const code = network.server.handshake;
+    if (code !== undefined && origin.startsWith('https:')) return Promise.reject(Object.assign(new Error(), { code }));
     if (new Headers(headers).get('authorization')?.includes('hush') === true)
       network.received.add(origin.replace('.invalid', ''));
     if (pathname.endsWith('/vote')) return Promise.resolve(Response.json(vote()));
@@ -129,4 +133,27 @@ test.each<[string, string, Server, Record<string, string>]>([
   ],
 ])('port 8080 gets no password if the reported admin port %s', async (_, flags, server, expected) => {
   expect(await receivers(flags, server)).toEqual(expected);
+});
+
+test.each([
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'ERR_TLS_CERT_ALTNAME_INVALID',
+  'CERT_HAS_EXPIRED',
+  'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED',
+])('after %s, a port that is reported to use HTTPS gets no password in clear', async (handshake) => {
+  for (const server of ['a.invalid', 'zks://a.invalid', 'a.invalid:12181'])
+    expect(await receivers(`-s ${server} ${digest}`, { ...at(8080, https), handshake }), server).toEqual({});
+});
+
+test('a mapped server that reports HTTPS is asked by HTTPS', async () => {
+  const origins = Object.keys(await receivers(`-s a.invalid:12181 ${digest}`, at(8080, https)));
+  expect(origins).toEqual(['https://a:8080', 'https://b:8080']);
+});
+
+test.each<[string, string, Server]>([
+  ['a proxy without TLS stands before HTTPS', 'a', { ...at(8080, https), handshake: 'ERR_SSL_WRONG_VERSION_NUMBER' }],
+  ['HTTPS is untrusted, but not required', 'zks://a', { ...withoutVote, handshake: 'SELF_SIGNED_CERT_IN_CHAIN' }],
+])('port 8080 is asked by HTTP if %s', async (_, host, server) => {
+  expect(await receivers(`-s ${host}.invalid ${digest}`, server)).toHaveProperty(['http://a:8080'], administering);
 });

@@ -58,6 +58,8 @@ export interface Unconfirmed {
   readonly clientPort?: 'silent' | 'closed';
   /** The network error of the client port, or else of the reported port. */
   readonly failure?: string;
+  /** The kind of `failure` of the reported port. */
+  readonly listener?: AdminResult['listener'];
   /** True if the server has no AdminServer, or another server answers in its place. */
   readonly isAbsent?: boolean;
   /** True if the server has other client ports than the one at which it was reached. */
@@ -104,13 +106,13 @@ export async function reportedAdmin(endpoint: Port, queryMs: number): Promise<Po
   const known = { reported, acceptsClients: vote.admin_certificates === 'clients', guess: 'https' } as const;
   if (isMapped) return { ...known, reason: 'its client port is mapped to another one', isMapped };
   const result = await askOwner(reported, wanted, queryMs);
-  const { at, answer, reason, isOwn } = result;
+  const { at, answer, reason, listener, isOwn } = result;
   if (isOwn) return reported;
   if (isDenied(result))
     return { ...known, reason: `${at}: ${answer?.error}`, ...(reported.tls && { guess: reported }) };
   if (answer !== null) return { ...known, reason: `${at}: another server answers`, isAbsent: true };
   const isUsual = reported.port === defaultPort && known.acceptsClients;
-  return { ...known, reason: `${at}: ${reason}`, failure: reason!, ...(isUsual && { guess: reported }) };
+  return { ...known, reason: `${at}: ${reason}`, failure: reason!, listener, ...(isUsual && { guess: reported }) };
 }
 
 /** The port to try for a server that has not confirmed its AdminServer. One that is down probably resembles the others. */
@@ -120,12 +122,16 @@ export function guessedAdmin({ host }: Port, { clientPort, guess }: Unconfirmed,
   return typeof guess === 'object' ? guess : { host, port: defaultPort };
 }
 
-export async function offersHttps({ host, port, tls }: Port, queryMs: number): Promise<boolean> {
-  const [{ answer }, needsHttps] = await Promise.all([
+/**
+ * `isReported`: the server has named this port for HTTPS. A fault of a certificate is then no reason to try HTTP, which
+ * would expose the password and hide the cause. Any other port may serve both.
+ */
+export async function offersHttps({ host, port, tls }: Port, queryMs: number, isReported: boolean): Promise<boolean> {
+  const [{ answer, listener }, needsHttps] = await Promise.all([
     askCommand({ host, port, tls }, 'ruok', queryMs),
     refusesPlainHttp({ host, port }, queryMs),
   ]);
-  return answer !== null || needsHttps;
+  return answer !== null || needsHttps || (isReported && listener === 'distrusted');
 }
 
 /** True if no login would be accepted without TLS. Only under admin.certificates=clients does a denial carry advice. */

@@ -86,7 +86,7 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
   clientExpired: ['{address} 的某个客户端的证书已过期', clientAdvice],
   adminClosed: [
     '{address} 的管理端口应当开放，但本机连不上：{failure}',
-    '历史、撤销和备份都需要它：请在防火墙中放行；如果设置了 admin.serverAddress，也请检查',
+    '历史、撤销和备份都需要它：请检查防火墙、admin.serverAddress 和证书（docs/guide/operate/admin-port.zh-CN.md）',
   ],
   adminLocal: [
     '{servers} 的管理端口不对本机开放，因此无法从这里查看历史、撤销或备份',

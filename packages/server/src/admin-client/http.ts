@@ -24,8 +24,8 @@ export interface AdminResult<Name extends AdminCommandName = 'ruok'> {
   readonly at: string;
   readonly answer: Answer<Name> | null;
   readonly reason: string | null;
-  /** Set if there is no answer because nothing listens there, or because another program does. */
-  readonly listener?: 'none' | 'foreign' | undefined;
+  /** Why there is no answer: nothing listens there, another program does, or one side distrusts the other's certificate. */
+  readonly listener?: 'none' | 'foreign' | 'distrusted' | undefined;
 }
 
 export type AdminPort = Port & { readonly commandUrl?: string };
@@ -135,11 +135,16 @@ class ForeignAnswer extends Error {
   override readonly message = 'not a ZooKeeper AdminServer';
 }
 
+/** The codes of OpenSSL and Node for a certificate that is missing or not accepted. */
+const certificateCodes = /CERT|UNABLE_TO_|UNKNOWN_CA|INVALID_(CA|PURPOSE)/;
+
 /** The result of a request that has ended with `error`. */
 export function unanswered(at: string, error: unknown, timeoutMs: number): AdminResult {
   const result = { at, answer: null, reason: reasonOf(error, timeoutMs) };
   if (error instanceof ForeignAnswer) return { ...result, listener: 'foreign' };
-  return errorCodeOf(error) === 'ECONNREFUSED' ? { ...result, listener: 'none' } : result;
+  const code = errorCodeOf(error);
+  if (certificateCodes.test(code)) return { ...result, listener: 'distrusted' };
+  return code === 'ECONNREFUSED' ? { ...result, listener: 'none' } : result;
 }
 
 const answerBytesMax = 64 * 1024 * 1024;

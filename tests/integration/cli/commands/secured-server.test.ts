@@ -37,6 +37,16 @@ it('a context takes the properties of a Java client, also for an AdminServer wit
   }
 });
 
+it('an admin port with a private CA gets advice on trust, and none on other causes', async () => {
+  await using running = await f.started({ ...f.adminPort, 'admin.forceHttps': true, ...f.stores('ssl.quorum') });
+  for (const line of ['history /', 'config get', `backup run ${f.newDir()}`, `snapshot save ${f.newDir()}`]) {
+    const where = `-s 127.0.0.1:${running.server.port} --admin ${running.adminUrl}`;
+    const { err } = await runLine(`${line} ${where}`.split(' '), {}, { CORRAL_CONFIG: f.fileWith('{}') });
+    expect(err, line).toContain('set NODE_EXTRA_CA_CERTS');
+    expect(err, line).not.toMatch(/loopback|no AdminServer responded/);
+  }
+});
+
 it('a server that does not trust its own certificate answers srvr to it, and nothing else', async () => {
   await using running = await f.started({
     ...f.securePort,

@@ -7,7 +7,7 @@ import type { AdminResult, MemberStatus, Port } from '@corral/server/cluster';
 import type { Answers, Question, Unheard } from '@corral/server/console';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';
-import { bySettings, onLoopback } from '../../admin-client/advice.ts';
+import { bySettings, onCertificates, onLoopback } from '../../admin-client/advice.ts';
 import { AdminError } from '../../admin-client/failures.ts';
 import type { Failure as AdminFailure } from '../../admin-client/failures.ts';
 import type { Unconfirmed } from '../../admin-client/reported-admin.ts';
@@ -52,10 +52,11 @@ function rejectionOf(rejections: Rejections, address: string): Failure | undefin
 }
 
 /** Advice helps only if the member has named an admin port, and that port could not be reached. */
-function withAdvice({ reason, failure, reported, acceptsClients }: Unconfirmed, endpoint: Port): string {
+function withAdvice({ reason, failure, listener, reported, acceptsClients }: Unconfirmed, endpoint: Port): string {
   if (reported === undefined || failure === undefined) return reason;
   if (acceptsClients === true) return `${reason}; ${bySettings.open(endpoint.host)}`;
-  return `${reason}; ${endpoint.tls === undefined ? onLoopback : bySettings.members(endpoint.host)}`;
+  if (endpoint.tls !== undefined) return `${reason}; ${bySettings.members(endpoint.host)}`;
+  return `${reason}; ${listener === 'distrusted' ? onCertificates : onLoopback}`;
 }
 
 function noAnswer(failures: readonly Failure[], ...advice: readonly string[]): ProblemError {

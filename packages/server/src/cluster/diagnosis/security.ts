@@ -105,7 +105,7 @@ export function adminPorts(facts: LiveFacts): Finding[] {
       warning({
         text: `the admin port of ${address} is meant to be open, but does not answer this machine: ${failure}`,
         advice:
-          'history, undo and backups need it: open it in the firewall, and check admin.serverAddress if it is set',
+          'history, undo and backups need it: check the firewall, admin.serverAddress and the certificates (docs/guide/operate/admin-port.md)',
         kind: 'adminClosed',
         values: { address, failure },
       }),
