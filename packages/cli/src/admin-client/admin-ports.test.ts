@@ -11,6 +11,7 @@ const network = vi.hoisted(() => ({
   timeouts: 0,
   silent: [] as string[],
   closed: [] as string[],
+  expired: [] as string[],
   adminPort: 8080,
   logins: [] as string[],
   /** How the vote at an admin port differs from that at the client port, by address. */
@@ -24,6 +25,7 @@ vi.mock('@corral/server/cluster', async (original) => {
   async function reach(at: string, ms: number): Promise<void> {
     await Promise.resolve();
     if (network.closed.includes(at)) throw new Error('connection refused');
+    if (network.expired.includes(at)) throw Object.assign(new Error('expired'), { code: 'CERT_HAS_EXPIRED' });
     if (!network.silent.includes(at)) return;
     network.now += ms;
     network.timeouts++;
@@ -47,7 +49,8 @@ vi.mock('@corral/server/cluster', async (original) => {
 });
 
 beforeEach(() => {
-  Object.assign(network, { now: 0, timeouts: 0, silent: [], closed: [], adminPort: 8080, logins: [], others: {} });
+  Object.assign(network, { silent: [], closed: [], expired: [] });
+  Object.assign(network, { now: 0, timeouts: 0, adminPort: 8080, logins: [], others: {} });
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => network.now);
   return () => clock.mockRestore();
 });
@@ -100,6 +103,13 @@ test.each(['silent', 'closed'] as const)('a %s member is not mistaken for its ne
 test('a closed port that the server reports is named in place of the guess', async () => {
   Object.assign(network, { adminPort: 9090, closed: [`${one}:9090`, `${one}:8080`] });
   expect((await portsOf(one).find(undefined)).map(formatHostPort)).toEqual([`${one}:9090`]);
+});
+
+test('a request to a reported port with a bad certificate keeps that cause', async () => {
+  Object.assign(network, { adminPort: 9090, expired: [`${one}:9090`], closed: [`${one}:8080`] });
+  const ports = portsOf(one);
+  const [port] = await ports.find(undefined);
+  expect(await ports.ask(port, 'settings')).toMatchObject({ at: `${one}:9090`, listener: 'distrusted' });
 });
 
 test.each([[[]], [[`${one}:9090`]]])(

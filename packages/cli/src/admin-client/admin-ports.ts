@@ -336,7 +336,8 @@ export class AdminPorts {
     this.#silence.note(first, failure);
     const isElsewhere = reported === undefined ? isAbsent === true : reported.port !== first.port;
     if (isElsewhere && reported !== undefined && failure !== undefined && report.failure !== undefined)
-      return { ...reported, doubt: report, failure: report.failure };
+      // A handshake costs no timeout, and its own error selects the advice.
+      return { ...reported, doubt: report, ...(report.listener !== 'distrusted' && { failure: report.failure }) };
     const reportedTls = isElsewhere ? undefined : reported?.tls;
     const secure = { ...first, tls: endpoint.tls ?? reportedTls };
     const mayUpgrade = guess === 'https' && first.tls === undefined && secure.tls !== undefined && !isSilence(failure);

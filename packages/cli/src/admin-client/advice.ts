@@ -20,7 +20,8 @@ export const onLoopback =
   "by default an AdminServer listens on loopback only: run the command on the server's machine, or set admin.serverAddress";
 
 export const onCertificates =
-  "the admin port's certificate must be valid for that host: if a private CA signed it, set NODE_EXTRA_CA_CERTS to the CA's file (docs/guide/operate/admin-port.md)";
+  "the admin port's certificate must be valid for that host, and a private CA must be in NODE_EXTRA_CA_CERTS. " +
+  'If the port demands a certificate from you, see docs/guide/operate/admin-port.md';
 
 /** The lines to print after `error`; none unless it, or its cause, is an AdminError. */
 export async function adminAdvice(error: Error, { target, timeout }: GlobalOptions): Promise<string[]> {
@@ -29,6 +30,8 @@ export async function adminAdvice(error: Error, { target, timeout }: GlobalOptio
   const { failures, code, alternative } = failed;
   const silent = failures.filter(({ isSilent }) => isSilent === true).map(({ at }) => at);
   const hasClosed = failures.some(isClosed);
+  const isDistrusted = failures.some(({ listener }) => listener === 'distrusted');
+  const isUnreached = code === 'ConnectFailed' && !isDistrusted;
   // A port that listens on loopback only refuses at once. So no setting explains silence, and that host is not asked.
   const isAsked = ({ host }: Port): boolean =>
     (hasClosed || code === 'NoAuth') &&
@@ -37,11 +40,10 @@ export async function adminAdvice(error: Error, { target, timeout }: GlobalOptio
   const found = await Promise.all(endpoints.map((one) => settingsOf(one, Math.min(timeout, queryTimeoutMs))));
   const specific = Object.entries(bySettings).flatMap(([settings, advise]) => {
     const addresses = endpoints.filter((_, at) => found[at] === settings).map(formatHostPort);
-    const hasFailed = settings !== 'open' || code === 'ConnectFailed';
+    const hasFailed = settings !== 'open' || isUnreached;
     return addresses.length > 0 && hasFailed ? [advise(addresses.join(', '))] : [];
   });
-  const isDistrusted = failures.some(({ listener }) => listener === 'distrusted');
-  const isTotal = failed === error && code === 'ConnectFailed' && !isDistrusted;
+  const isTotal = failed === error && isUnreached;
   return [
     ...(isTotal ? ['no AdminServer responded: name them with --admin host:port,...'] : []),
     ...(silent.length > 0

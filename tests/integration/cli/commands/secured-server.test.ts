@@ -37,13 +37,17 @@ it('a context takes the properties of a Java client, also for an AdminServer wit
   }
 });
 
-it('an admin port with a private CA gets advice on trust, and none on other causes', async () => {
-  await using running = await f.started({ ...f.adminPort, 'admin.forceHttps': true, ...f.stores('ssl.quorum') });
-  for (const line of ['history /', 'config get', `backup run ${f.newDir()}`, `snapshot save ${f.newDir()}`]) {
+it.each([
+  ['members', f.stores('ssl.quorum')],
+  ['clients', { ...f.securePort, 'admin.certificates': 'clients' }],
+])('an admin port with a private CA of %s gets advice on trust, and none on other causes', async (_, certificates) => {
+  await using running = await f.started({ ...f.adminPort, 'admin.forceHttps': true, ...certificates });
+  const lines = ['history /', 'changes /', 'config get', `backup run ${f.newDir()}`, `snapshot save ${f.newDir()}`];
+  for (const line of lines) {
     const where = `-s 127.0.0.1:${running.server.port} --admin ${running.adminUrl}`;
     const { err } = await runLine(`${line} ${where}`.split(' '), {}, { CORRAL_CONFIG: f.fileWith('{}') });
-    expect(err, line).toContain('set NODE_EXTRA_CA_CERTS');
-    expect(err, line).not.toMatch(/loopback|no AdminServer responded/);
+    expect(err, line).toContain('NODE_EXTRA_CA_CERTS');
+    expect(err, line).not.toMatch(/loopback|firewall|no AdminServer responded/);
   }
 });
 

@@ -54,9 +54,9 @@ function rejectionOf(rejections: Rejections, address: string): Failure | undefin
 /** Advice helps only if the member has named an admin port, and that port could not be reached. */
 function withAdvice({ reason, failure, listener, reported, acceptsClients }: Unconfirmed, endpoint: Port): string {
   if (reported === undefined || failure === undefined) return reason;
-  if (acceptsClients === true) return `${reason}; ${bySettings.open(endpoint.host)}`;
-  if (endpoint.tls !== undefined) return `${reason}; ${bySettings.members(endpoint.host)}`;
-  return `${reason}; ${listener === 'distrusted' ? onCertificates : onLoopback}`;
+  if (acceptsClients !== true && endpoint.tls !== undefined) return `${reason}; ${bySettings.members(endpoint.host)}`;
+  if (listener === 'distrusted') return `${reason}; ${onCertificates}`;
+  return `${reason}; ${acceptsClients === true ? bySettings.open(endpoint.host) : onLoopback}`;
 }
 
 function noAnswer(failures: readonly Failure[], ...advice: readonly string[]): ProblemError {

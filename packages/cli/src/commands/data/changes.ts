@@ -54,7 +54,10 @@ function explained(error: unknown, servers: readonly Admin[]): unknown {
   const code = (['ConnectFailed', 'NoAuth'] as const).find((one) => hasCode(error, one));
   if (code === undefined) return error;
   if (isOutOfSync(message)) return advising(new CodedError(code, `${message}\nrun corral doctor`), 'doctor');
-  const failures = servers.map((server) => ({ at: formatHostPort(server), reason: message, code }));
+  const failures = servers.map((server) => {
+    const cause = (error as ChangeStreamError).failures?.find(({ url }) => url === urlOf(server))?.cause;
+    return { ...unanswered(formatHostPort(server), cause, 0), reason: message, code };
+  });
   const withheld = code === 'NoAuth' ? servers.find((server) => server.withheld !== undefined)?.withheld : undefined;
   return Object.assign(new AdminError(failures, withheld), { message });
 }
