@@ -15,8 +15,11 @@ import { Probe, withProbe } from './probed-server.ts';
 import type { Seen } from './probed-server.ts';
 
 const attempts = 3;
-/** Peak memory includes garbage: with 500 MB of replies, a late collection exceeds the bound in every other attempt. */
-const attemptsForMemory = 12;
+/**
+ * A late garbage collection adds to both figures: with 500 MB of replies, it exceeds the memory bound in every other
+ * attempt. It never lowers them, so a request that is itself too costly fails all of these attempts.
+ */
+const attemptsBeforeFailing = 12;
 /** Garbage collection and cold caches add to the cost of a request, so only a clear excess fails. */
 const slack = 1.6;
 
@@ -39,7 +42,8 @@ export class Campaign {
     const { stallMs = 50, grownMb = 150 } = form;
     const seen: Seen[] = [];
     const least = (key: keyof Seen) => Math.min(...seen.map((each) => each[key]));
-    while (seen.length < (least('grownMb') > grownMb ? attemptsForMemory : attempts)) {
+    const wouldFail = () => least('stallMs') > stallMs * slack || least('grownMb') > grownMb;
+    while (seen.length < (wouldFail() ? attemptsBeforeFailing : attempts)) {
       seen.unshift(await this.#measure(form));
       if (seen[0].stallMs <= stallMs && seen[0].grownMb <= grownMb) return;
       for (const probe of this.#probes) await probe.calibrate();
