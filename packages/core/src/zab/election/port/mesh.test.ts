@@ -8,36 +8,13 @@ import {
 } from '@corral/protocol';
 import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import type { PeerAddress, PeerLink } from '../../../contract/effects.ts';
+import type { PeerAddress } from '../../../contract/effects.ts';
 import { meshLimits } from './connection.ts';
 import { ElectionMesh } from './mesh.ts';
 import type { OwnNotification } from '../options.ts';
 import { Quorums } from '../../quorum.ts';
 import { configOf } from '../../testing/configs.ts';
-
-class FakeLink implements PeerLink {
-  readonly address: string;
-  backlog = 0;
-  isOpen = true;
-  isPaused = false;
-  readonly sent: Uint8Array[] = [];
-
-  constructor(address: string) {
-    this.address = address;
-  }
-  send(bytes: Uint8Array): void {
-    this.sent.push(bytes);
-  }
-  close(): void {
-    this.isOpen = false;
-  }
-  pause(): void {
-    this.isPaused = true;
-  }
-  resume(): void {
-    this.isPaused = false;
-  }
-}
+import { FakeLink } from '../../testing/fake-link.ts';
 
 /** The mesh of one server, by default 2 of three voters, with a fake host. */
 function open(sid = 2, config: EnsembleConfig = configOf(3)) {
@@ -377,6 +354,17 @@ test('an unreachable voter is logged once a minute with address and reason, and 
   mesh.tick(mesh.deadline);
   answerDial(mesh.deadline);
   expect(notes.at(-1)).toBe('server 1 is reachable again');
+});
+
+test('a non-member that can be reached only now and then is logged once a minute', () => {
+  const { mesh, dials, notes, accept, answerDial } = open(2, configOf(1));
+  for (let now = 0; now < 10_000; now += 1000) {
+    accept(now).receive(initialMessage(0));
+    mesh.dialFailed(dials.splice(0, 1)[0].number, 'refused', now);
+    accept(now).receive(initialMessage(0));
+    mesh.closed(answerDial(now).number, now);
+  }
+  expect(notes).toEqual(['server 0 cannot be reached at its election address caller:3000: refused']);
 });
 
 test('a sender is verified by an outgoing connection or, for a larger id, by reaching its address', () => {

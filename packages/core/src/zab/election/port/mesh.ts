@@ -266,7 +266,7 @@ export class ElectionMesh {
   #keep(connection: Connection, peer: Peer): void {
     connection.sid = peer.sid;
     this.#peers.connect(peer, connection);
-    this.#log.reached(peer.sid);
+    this.#log.reached(peer.sid, this.#o.quorums().knows(peer.sid));
     this.#o.connected(peer.sid, this.#now);
   }
 

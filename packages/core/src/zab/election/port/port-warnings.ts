@@ -20,8 +20,9 @@ export class LogThrottle {
     this.#log(unreachable(sid), `server ${sid} cannot be reached at its election address ${at}: ${reason}`, now);
   }
 
-  reached(sid: number): void {
-    if (this.#loggedAt.delete(unreachable(sid))) this.#note('info', `server ${sid} is reachable again`);
+  /** Lifts the limit on warnings about a member. For other ids it stays, because anyone can connect under one. */
+  reached(sid: number, isMember: boolean): void {
+    if (isMember && this.#loggedAt.delete(unreachable(sid))) this.#note('info', `server ${sid} is reachable again`);
   }
 
   #log(kind: string, message: string, now: number): void {
