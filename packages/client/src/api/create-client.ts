@@ -42,7 +42,8 @@ export interface CommonClientOptions extends ScopeOptions {
    */
   readonly sessionTimeout?: number;
   /**
-   * Milliseconds that one address may take to accept the connection and the session.
+   * Milliseconds that one address may take to accept the connection and the session. The default follows the timeout
+   * that you ask for, even if the server grants less. A lower value keeps more sessions when a server goes silent.
    * @default the session timeout divided by the number of hosts (by 3 if there are fewer), at least 1000
    */
   readonly attemptTimeout?: number;
