@@ -30,6 +30,12 @@ export function normal({ out, err, code }: Printed, server: string): Normal {
   return { out: stable(rest, server), err: stable(withoutLibraries(err), server), events: events.join('\n'), code };
 }
 
+const closedEvent = 'WatchedEvent state:Closed type:None path:null zxid: -1';
+
+/** For input that ends by closing the session. zkCli may exit before its other thread has printed that event. */
+export const withClosedEvent = (output: Normal): Normal =>
+  output.events.endsWith(closedEvent) ? output : { ...output, events: `${output.events}\n${closedEvent}` };
+
 const withoutLibraries = (text: string) => libraryLines.reduce((left, pattern) => left.replace(pattern, ''), text);
 
 /** Masks times, session ids, ports, and the connection state in the prompt, which all vary between runs. */

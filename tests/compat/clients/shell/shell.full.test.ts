@@ -11,7 +11,7 @@ import type { Command } from '../../../harness/server.ts';
 import { apacheUnderTest } from '../../../harness/tier.ts';
 import { closeAfterSuite, noAdmin } from '../../suite.ts';
 import { withArgs, zkCliProgram } from '../install.ts';
-import { normal } from './normal.ts';
+import { normal, withClosedEvent } from './normal.ts';
 import type { Normal } from './normal.ts';
 
 /** zkCli prints events on another thread. `sync` waits for that thread, so it comes before `printwatches` is switched. */
@@ -64,12 +64,13 @@ describe.each(['apache', 'corral'])('on %s', (kind) => {
 
   test('the script, each time on an empty server', async () => {
     const expected = await outputOf(await zkCliProgram(), await startServer(options), [], script);
-    expect(await outputOf(corralCli, await startServer(options), [], script)).toEqual(expected);
+    expect(await outputOf(corralCli, await startServer(options), [], script)).toEqual(withClosedEvent(expected));
   });
 
   test.each(single)('%s, on the command line', async (command) => {
     const args = ['-waitforconnection', ...command.split(' ')];
     const expected = await outputOf(await zkCliProgram(), server, args);
-    expect(await outputOf(corralCli, server, args)).toEqual(expected);
+    const closes = command === 'quit' || command === 'close';
+    expect(await outputOf(corralCli, server, args)).toEqual(closes ? withClosedEvent(expected) : expected);
   });
 });
