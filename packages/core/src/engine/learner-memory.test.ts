@@ -141,21 +141,27 @@ describe('learners that lag', () => {
     world.expectRecovery();
   });
 
-  test('may catch up as voters on the tree that they joined, even if it has shrunk since', () => {
-    const world = started({ observers: 0, nodes: 100 });
-    const [voter] = world.followers;
-    voter.stop();
-    world.cluster.pass(tickMs);
-    voter.start();
-    const joined = () => world.learners().find(({ sid, hasHistory }) => sid === voter.sid && hasHistory);
-    for (let i = 0; i < 2000 && joined() === undefined; i++) world.cluster.pass(10);
-    const learner = joined()!;
-    voter.isHeld = true;
-    world.write(40);
-    for (let i = 1; i < 100; i++) world.writer.delete(`/n${i}`);
-    expect(learner.isGone).toBe(false);
-    world.expectRecovery();
-  });
+  test.each([
+    [100, 40],
+    [16, 27],
+  ])(
+    'may catch up as voters on the tree that they joined, even if it shrinks: %i nodes, %i writes',
+    (nodes, writes) => {
+      const world = started({ observers: 0, nodes });
+      const [voter] = world.followers;
+      voter.stop();
+      world.cluster.pass(tickMs);
+      voter.start();
+      const joined = () => world.learners().find(({ sid, hasHistory }) => sid === voter.sid && hasHistory);
+      for (let i = 0; i < 2000 && joined() === undefined; i++) world.cluster.pass(10);
+      const learner = joined()!;
+      voter.isHeld = true;
+      world.write(writes);
+      for (let i = 1; i < nodes; i++) world.writer.delete(`/n${i}`);
+      expect(learner.isGone).toBe(false);
+      world.expectRecovery();
+    },
+  );
 
   test('are dropped as voters as soon as they are further behind than a SNAP is long', () => {
     const world = started({ observers: 1 });
@@ -168,6 +174,21 @@ describe('learners that lag', () => {
     world.round(slow, 100, 15);
     const kept = world.learners().filter(({ connection }) => before.includes(connection));
     expect(kept.map(({ sid }) => sid).sort()).toEqual([world.followers[1].sid, world.remote[0].sid]);
+    world.expectRecovery();
+  });
+
+  test.each([8, 16, 40])('may lag as voters by the larger of a SNAP and twice the commit log: %i nodes', (nodes) => {
+    const world = started({ observers: 0, nodes });
+    const [voter] = world.followers;
+    const learner = world.learners().find(({ sid }) => sid === voter.sid)!;
+    const limit = Math.max(2 * queueBytes, world.leader.member.treeBytes);
+    world.cluster.pass(tickMs);
+    voter.isHeld = true;
+    world.write(Math.floor((0.9 * limit) / valueBytes));
+    expect(learner.isGone).toBe(false);
+    // The socket's window is not part of the lag.
+    world.write(Math.ceil((0.1 * limit + queueBytes / 2) / valueBytes));
+    expect(learner.isGone).toBe(true);
     world.expectRecovery();
   });
 

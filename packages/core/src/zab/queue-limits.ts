@@ -25,8 +25,12 @@ export const diffBytesMax = (options: Options, treeBytes: number): number => 4 *
 /** Committed bytes by which a synchronized learner may always lag. */
 export const backlogBytesMin = ({ commitLogBytes }: Options): number => 2 * commitLogBytes;
 
-/** Bytes by which a voter may lag. Beyond them a SNAP is shorter, and commits may have to wait for either. */
-export const voterLagBytesMax = (options: Options, treeBytes: number): number => backlogBytesMin(options) + treeBytes;
+/**
+ * Bytes by which a voter may lag. Commits may have to wait for either its backlog or a SNAP, so a backlog above the minimum
+ * is kept only while it is the shorter. `catchUpBytes` is extra room from a synchronization until the backlog first empties.
+ */
+export const voterLagBytesMax = (options: Options, treeBytes: number, catchUpBytes: number): number =>
+  Math.max(backlogBytesMin(options) + catchUpBytes, treeBytes);
 
 /** The memory that a leader holds for all its learners. A tree above its default limit has taken a part of it. */
 export function learnerBytesMax(options: Options, treeBytes: number): number {

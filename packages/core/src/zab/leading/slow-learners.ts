@@ -74,7 +74,7 @@ function whySyncIsOutpaced(learner: LearnerProgress, parts: RoleParts): string |
 /** There is no grace period: once another voter fails, this one cannot be dropped, and all writes wait for its backlog. */
 function whyVoterIsOutpaced(learner: LearnerProgress, leading: Leading, { local, app }: RoleParts): string | undefined {
   if (!learner.queue.isLagging || !local.quorums.isVoter(learner.sid)) return undefined;
-  const limit = voterLagBytesMax(local.options, Math.max(app.treeBytes, learner.catchUpBytes));
+  const limit = voterLagBytesMax(local.options, app.treeBytes, learner.catchUpBytes);
   if (learner.queue.sharedBytes - app.pipeline.bytesInFlight <= limit || isNeeded(learner, leading)) return undefined;
   return `send backlog exceeds ${limit} bytes, so a new synchronization is shorter`;
 }
