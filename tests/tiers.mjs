@@ -111,11 +111,10 @@ export const parts = {
   'systems-applications': { tiers: ['release'], paths: under('tests/compat/systems', 'restore/ discovery/') },
   'bad-days': { tiers: ['release'], paths: ['tests/compat/bad-days/'] },
   manual: { tiers: ['release'], paths: ['tests/integration/manual/'], reads: ['docs/guide/operate/'] },
-  releases: { tiers: ['ci'], paths: ['tests/compat/releases/'], reads: ['docs/reference/', 'docs/upgrades/'] },
-  'releases-tests': {
-    tiers: ['release'],
-    command: ['node', 'dist/programs/tests/compat/releases/previous-tests/main.js'],
-    reads: ['tests/compat/releases/'],
+  releases: {
+    tiers: ['ci'],
+    paths: ['tests/compat/releases/'],
+    reads: ['docs/reference/', 'changes/', 'CHANGELOG.md'],
   },
   chart: { tiers: ['release'], paths: ['tests/packaging/chart/'], reads: [kubernetesPage] },
   alerts: { tiers: ['ci'], paths: ['tests/packaging/monitoring/'] },

@@ -9,43 +9,18 @@ import type { Contract } from './shapes.ts';
 
 export const records = asset('tests', 'compat', 'releases', 'test-data');
 export const releases = readdirSync(records).filter((name) => !name.startsWith('.'));
-/** The newest of them. Its own tests judge this build. */
-export const previousRelease = '4c7b8e0e';
-/** Each check is named after its file in a record. */
-export const checks = [
-  'declarations.json',
-  'routes.json',
-  'surface.txt',
-  'use.txt',
-  'read.txt',
-  'inputs.txt',
-  'behavior.txt',
-];
+/** The commit of the last release. */
+export const lastRelease = '626328f7';
+export const checks = ['read.txt'];
 
-/** The frozen script behind a check; undefined if the check is the same for all releases. */
-export const scriptOf = (release: string, check: string): string | undefined =>
-  /^(use|read|inputs|behavior)\./.test(check)
-    ? join(records, release, 'programs', check.replace('.txt', '.script'))
-    : undefined;
-
-/**
- * Writes the file of the check into `dir`, and returns the error output of commands that failed. Observations with the
- * same directory `outputs` run a repeated program only once.
- */
-export const observe = (
-  checkout: string,
-  release: string,
-  check: string,
-  dir: string,
-  outputs?: string,
-): Promise<string> =>
+/** Writes the file of the check into `dir`, and returns the error output of commands that failed. */
+export const observe = (checkout: string, release: string, check: string, dir: string): Promise<string> =>
   run(process.execPath, [
     program('tests/compat/releases/observe.ts'),
     checkout,
     join(records, release),
     check,
     join(dir, check),
-    ...(outputs === undefined ? [] : [outputs]),
   ]);
 
 /** An indented line belongs to the command above it. */

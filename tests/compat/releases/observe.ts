@@ -9,7 +9,7 @@ import { script } from './script.ts';
 import type { Contract } from './shapes.ts';
 import { surface } from './surface.ts';
 
-const [checkout, release, check, file, outputs] = process.argv.slice(2);
+const [checkout, release, check, file] = process.argv.slice(2);
 
 /** JSON with one line for each export and type. */
 function format({ roots, types }: Contract): string {
@@ -34,7 +34,7 @@ async function observe(): Promise<string> {
   const isSurface = check === 'surface.txt';
   for await (const line of isSurface
     ? surface(checkout, recordedSurfaces())
-    : script(checkout, release, check.replace('.txt', ''), outputs))
+    : script(checkout, release, check.replace('.txt', '')))
     lines.push(line);
   return (isSurface ? [...new Set(lines)] : lines).join('\n');
 }

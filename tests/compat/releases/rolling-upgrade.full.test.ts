@@ -1,4 +1,4 @@
-// Upgrades three members from the previous release to this build and back, one at a time, while clients write. In every
+// Upgrades three members from the last release to this build and back, one at a time, while clients write. In every
 // mixed ensemble, each build leads and fills an emptied member of the other.
 
 import { onTestFinished, test } from 'vitest';
@@ -10,7 +10,7 @@ import { sameTree } from '../../harness/tree.ts';
 import { Workload, endpointsOf } from '../../harness/workload/workload.ts';
 import { buildOf } from './build.ts';
 import { binOf } from './checkout.ts';
-import { previousRelease } from './gate.ts';
+import { lastRelease } from './gate.ts';
 
 type Build = 'old' | 'new';
 /** By server id. */
@@ -19,7 +19,7 @@ type Builds = Record<number, Build>;
 const electionsMax = 20;
 
 test('an upgrade and a rollback lose no session and no acknowledged write, and the trees stay equal', async () => {
-  const checkouts: Record<Build, string> = { old: await buildOf(previousRelease), new: root };
+  const checkouts: Record<Build, string> = { old: await buildOf(lastRelease), new: root };
   const builds: Builds = { 1: 'old', 2: 'old', 3: 'old' };
   const ensemble = await startEnsemble(3, {
     settings: { snapCount: 500, maxSessionTimeout: 120_000 },

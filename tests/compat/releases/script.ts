@@ -19,7 +19,6 @@ import { run } from '../../harness/process.ts';
 import { Server } from '../../harness/server.ts';
 import { corral, serverOf } from './checkout.ts';
 import type { Result } from './checkout.ts';
-import { unlessRepeated } from './repeats.ts';
 import { matches } from './surface.ts';
 
 type Variables = Record<'WORK' | 'CORRAL_SERVER' | 'ADMIN' | 'TLS_PORT' | 'CORRAL_CONFIG' | 'PASSWORD', string>;
@@ -60,9 +59,9 @@ function relocate(change: (text: string) => string): void {
 const node = ([program, ...args]: string[], env: Variables): Promise<string> =>
   run(process.execPath, ['--no-warnings', `../${program}`, ...args], { env, timeoutMs: 300_000 });
 
-async function execute(checkout: string, [verb, ...args]: string[], env: Variables, outputs?: string): Promise<Result> {
+async function execute(checkout: string, [verb, ...args]: string[], env: Variables): Promise<Result> {
   if (verb === 'corral') return corral(checkout, ['--timeout', '3m', ...args], env);
-  if (verb === 'node') return { status: 0, output: await unlessRepeated(outputs, '..', args, () => node(args, env)) };
+  if (verb === 'node') return { status: 0, output: await node(args, env) };
   if (verb === 'grep')
     return { status: 0, output: matches(readFileSync(args[1], 'utf8'), new RegExp(args[0], 'g')).join('\n') };
   if (verb === 'find') return { status: 0, output: filesIn(args[0]).join('\n') };
@@ -95,12 +94,7 @@ async function startServer(
 }
 
 /** The script `write` creates the stored data of the release. Any other one starts with a copy of it. */
-export async function* script(
-  checkout: string,
-  release: string,
-  name: string,
-  outputs?: string,
-): AsyncGenerator<string> {
+export async function* script(checkout: string, release: string, name: string): AsyncGenerator<string> {
   const temp = realpathSync(mkdtempSync(join(tmpdir(), 'corral-release-')));
   const ports = await freePorts(3);
   const env: Variables = {
@@ -130,7 +124,7 @@ export async function* script(
         server = await startServer(checkout, join(env.WORK, words[0]), words.slice(1), ports);
         continue;
       }
-      const { status, output, errors } = await execute(checkout, words, env, outputs).catch((error: unknown) => ({
+      const { status, output, errors } = await execute(checkout, words, env).catch((error: unknown) => ({
         status: -1,
         output: '',
         errors: messageOf(error),

@@ -1,4 +1,4 @@
-// A process of the previous release and one of this build share every recipe, while the leader is killed.
+// A process of the last release and one of this build share every recipe, while the leader is killed.
 
 import { once as event } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,7 +7,7 @@ import * as recipes from '@corral/recipes';
 import { expect, onTestFinished, test } from 'vitest';
 import { startEnsemble, tempDir } from '../../harness/fixtures.ts';
 import { until } from '../../harness/wait.ts';
-import { previousRelease } from './gate.ts';
+import { lastRelease } from './gate.ts';
 import { librariesOf } from './libraries.ts';
 import type { Libraries } from './libraries.ts';
 
@@ -200,7 +200,7 @@ test('every recipe has an exercise', () => {
 });
 
 test('both releases share every recipe through a kill of the leader', async () => {
-  const previous = await librariesOf(previousRelease, tempDir());
+  const previous = await librariesOf(lastRelease, tempDir());
   const ensemble = await startEnsemble(3, { settings: { extendedTypesEnabled: true } });
   const open = async (libraries: Libraries): Promise<Side> => {
     const zk = await libraries.client.connect(ensemble.connectString, { sessionTimeout: 40_000, callTimeout: 60_000 });
