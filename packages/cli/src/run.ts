@@ -14,8 +14,7 @@ import { globalsOf } from './connection/with-client.ts';
 import { warnOfExpiry } from './connection/own-certificate.ts';
 import { resolveTarget } from './connection/target.ts';
 import type { Target } from './connection/target.ts';
-import { otherName, separatorHint, takenOptionsWarning, unknownCommandHint, zkCliHint } from './lib/usage-hints.ts';
-import { warn } from './lib/user-input.ts';
+import { otherName, refuseTakenOptions, separatorHint, unknownCommandHint, zkCliHint } from './lib/usage-hints.ts';
 import { parseDuration } from './lib/values.ts';
 import { colorsFor } from './lib/verb.ts';
 import { printable } from './lib/terminal.ts';
@@ -117,8 +116,7 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
     });
   globalOptions(program);
   program.hook('preAction', async (_, action) => {
-    const warning = takenOptionsWarning(argv, action);
-    if (warning !== undefined) warn(context, warning);
+    refuseTakenOptions(argv, action);
     // Skip credentials for offline commands: `context rm` must work even if a saved password command fails.
     if (neverConnects(action)) return;
     const { context: name, auth } = program.opts<{ context?: string; auth: string[] }>();

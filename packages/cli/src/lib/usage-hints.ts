@@ -1,6 +1,7 @@
 // Hints for a command line that was written for zkCli, or that mixes corral's options with those of another command.
 
 import type { Command } from 'commander';
+import { UsageError } from './exit-codes.ts';
 
 /** Maps zkCli command names to the equivalent corral commands, for hints. */
 const zkCliEquivalents = new Map(
@@ -111,10 +112,12 @@ const separatorAdvice = 'to pass options to the command, put -- before it';
 export const separatorHint = (argv: readonly string[], program: Command): string | undefined =>
   runsCommand(program) && !argv.includes('--') ? separatorAdvice : undefined;
 
-/** Warns if the parser has taken words out of the user's command. Passing them on would break scripts that end in -s. */
-export function takenOptionsWarning(argv: readonly string[], action: Command): string | undefined {
-  if (!runsCommand(action)) return undefined;
+/** Throws if the parser has taken words out of the user's command: an option there may be meant for either program. */
+export function refuseTakenOptions(argv: readonly string[], action: Command): void {
+  if (!runsCommand(action)) return;
   const words = action.processedArgs.at(-1) as readonly string[];
-  if (words.every((word, at) => word === argv.at(at - words.length))) return undefined;
-  return `corral takes the options after ${words[0]} as its own; ${separatorAdvice}`;
+  if (words.every((word, at) => word === argv.at(at - words.length))) return;
+  throw new UsageError(
+    `the options after ${words[0]} may be its own or corral's: put corral's first; ${separatorAdvice}`,
+  );
 }

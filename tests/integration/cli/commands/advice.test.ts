@@ -78,16 +78,14 @@ it('-s with an address is not taken for a flag of zkCli', async () => {
 });
 
 it.each(['lock /l', 'elect /e', 'semaphore /s', 'barrier enter /b --parties 1', 'queue take /q'])(
-  '%s warns if it takes an option from behind its command',
+  '%s runs nothing if an option behind its command may be meant for either',
   async (line) => {
-    const errorsOf = async (rest: string): Promise<string> => {
+    const runWith = async (rest: string) => {
       await corral(['queue', 'put', '/q', 'job']);
-      const { code, err } = await corral(`${line} ${rest}`.split(' '));
-      expect(code).toBe(0);
-      return err;
+      return corral(`${line} ${rest}`.split(' '));
     };
-    expect(await errorsOf('true -y')).toContain('put -- before');
-    for (const rest of ['-- true -y', '-y true']) expect(await errorsOf(rest)).not.toContain('warning');
+    expect(await runWith('true -y')).toMatchObject({ code: 2, err: expect.stringContaining('put -- before') });
+    for (const rest of ['-- true -y', '-y true']) expect(await runWith(rest)).toMatchObject({ code: 0 });
   },
 );
 
