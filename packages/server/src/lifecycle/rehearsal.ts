@@ -88,8 +88,10 @@ export async function rehearseStart(
     const isExpected = [RecoveryRefused, ConfigError, TooLarge].some((kind) => error instanceof kind);
     if (!isExpected && errorCode(error) === undefined) throw error;
     const reason = error instanceof TooLarge ? error.message : explainStartError(error, loaded);
-    if (!options.isServersUser && errorCode(error) === 'EACCES')
-      return { findings: [{ level: 'note', text: `${notRead}: ${(error as Error).message}` }], data: undefined };
+    if (!options.isServersUser && errorCode(error) === 'EACCES') {
+      const text = `${notRead}: ${(error as Error).message}. Run this as the server's user, or as root`;
+      return { findings: [{ level: 'problem', text }], data: undefined };
+    }
     const who = options.user === undefined ? '' : ` as user ${options.user.uid}`;
     return { findings: [{ level: 'problem', text: `the server would not start${who}: ${reason}` }], data: undefined };
   }

@@ -92,6 +92,14 @@ test.each<Row>([
   expect(await starts(more)).toBe(problem === '');
 });
 
+test.runIf(process.geteuid?.() === 0)('a user who may not read the data gets no success', async () => {
+  await runApache();
+  expect(await problems()).toBe('');
+  fs.chmodSync(cwd, 0o755);
+  for (const file of named('log.')) fs.chmodSync(file, 0o600);
+  expect(await asUser({ uid: 4711, gid: 4711 }, doctor)).toMatch(/^problem .*the start was not rehearsed/m);
+});
+
 describe.runIf(process.geteuid?.() === 0)('root checks for the owner of the data', () => {
   const owner = { uid: 4711, gid: 4711 };
   const giveToRoot = (path: string, mode: number): void => {
