@@ -22,6 +22,15 @@ groups:
           summary: No server of the ensemble answers
           description: They are all down, or Prometheus cannot reach them. `corral cluster status` shows which.
 
+      # Every other rule needs a series of this job.
+      - alert: CorralNotMonitored
+        expr: absent(up{job="corral"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus has no job named corral, so no other alert can fire
+          description: Rename the scrape job, or check its service discovery.
+
       - alert: CorralNoLeader
         expr: count by (ensemble) (quorum_size{job="corral"}) unless count by (ensemble) (leader_uptime{job="corral"})
         for: 1m
@@ -220,6 +229,16 @@ groups:
         annotations:
           summary: 'The last backup succeeded {{ $value | humanizeDuration }} ago'
           description: Later writes are not protected. Run `corral backup run` by hand, and check its schedule.
+
+      - alert: CorralBackupMissing
+        expr: |
+          count by (ensemble) (up{job="corral"})
+          unless count by (ensemble) (last_over_time(backup_last_success_timestamp_seconds{job="corral"}[14d]))
+        for: 26h
+        labels: { severity: warning }
+        annotations:
+          summary: No backup of the ensemble is known
+          description: Schedule `corral backup run`. If you back up in another way, remove this rule.
 
       - alert: CorralCertificateExpires
         expr: certificate_days_left{job="corral"} < 30

@@ -10,6 +10,21 @@ tests:
       - expr: count by (ensemble) (ALERTS{alertname="CorralBackupStale",alertstate="firing"})
         eval_time: 50h
         exp_samples: []
+      - expr: count by (alertname, ensemble) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples: []
+      - expr: count by (alertname, ensemble) (ALERTS{alertstate="firing"})
+        eval_time: 27h
+        exp_samples: [{ labels: '{alertname="CorralBackupMissing",ensemble="a"}', value: 1 }]
+
+  - name: the job has another name
+    interval: 1h
+    input_series:
+      - { series: 'up{job="zookeeper",instance="a1",ensemble="a"}', values: '1x5' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{ labels: '{alertname="CorralNotMonitored"}', value: 1 }]
 
   - name: backups reach only one of the members that they once used
     interval: 1h
@@ -23,7 +38,7 @@ tests:
           values: '0+3600x50',
         }
     promql_expr_test:
-      - expr: count by (ensemble) (ALERTS{alertname="CorralBackupStale",alertstate="firing"})
+      - expr: count by (ensemble) (ALERTS{alertname=~"CorralBackup.*",alertstate="firing"})
         eval_time: 50h
         exp_samples: []
 
@@ -73,6 +88,9 @@ tests:
       - expr: count by (ensemble) (ALERTS{alertname="CorralBackupStale",alertstate="firing"})
         eval_time: 15d
         exp_samples: []
+      - expr: count by (ensemble) (ALERTS{alertname="CorralBackupMissing",alertstate="firing"})
+        eval_time: 16d
+        exp_samples: [{ labels: '{ensemble="a"}', value: 1 }]
 
   - name: the ensemble is retired
     interval: 1h

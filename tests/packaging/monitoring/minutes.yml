@@ -83,6 +83,7 @@ tests:
   - name: a large reply warns for an hour, on its server only
     interval: 1m
     input_series:
+      - { series: 'up{job="corral",instance="a1",ensemble="a"}', values: '1x200' }
       - { series: 'large_replies{job="corral",instance="a1"}', values: '0x9 1x80' }
       - { series: 'large_replies{job="corral",instance="a2"}', values: '0x90' }
     promql_expr_test:
@@ -96,6 +97,7 @@ tests:
   - name: a member that serves nobody warns after five minutes, and an election does not
     interval: 1m
     input_series:
+      - { series: 'up{job="corral",instance="observer",ensemble="a"}', values: '1x200' }
       - { series: 'serving{job="corral",instance="observer"}', values: '1x9 0x10 1x9' }
       - { series: 'serving{job="corral",instance="voter"}', values: '1x9 0 0 1x20' }
     promql_expr_test:
@@ -113,6 +115,7 @@ tests:
   - name: a client's certificate warns until it is renewed, also after that client has left
     interval: 1m
     input_series:
+      - { series: 'up{job="corral",instance="renewed",ensemble="a"}', values: '1x200' }
       - { series: 'client_certificate_days_left{job="corral",instance="renewed"}', values: '29x9 365x60' }
       - { series: 'client_certificate_days_left{job="corral",instance="left"}', values: '3x2 stale' }
       - { series: 'client_certificate_days_left{job="corral",instance="fine"}', values: '30x70' }
