@@ -23,7 +23,7 @@ async function install(manual: Manual, on: string): Promise<void> {
   const directory = on.replace('zk', 'server-');
   const readme = await manual.sh(`scp -r ensemble/${directory} ${on}: && cat ensemble/README.txt`);
   const lines = /^3\. .*\n\n((?: .*\n)+)/m.exec(readme)![1].trim().split('\n').slice(0, -1);
-  await manual.sh([`cd ${directory}`, ...lines.filter((line) => !line.includes('initialize'))].join('\n'), { on });
+  await manual.sh([`cd ${directory}`, ...lines].join('\n'), { on });
   await manual.run('repair', 'chown corral:', { on });
   await manual.run('repair', 'systemctl daemon-reload', { on });
   await manual.leader();

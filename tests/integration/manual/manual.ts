@@ -12,7 +12,6 @@ interface PageOptions extends ShellOptions {
 }
 
 interface InstallOptions {
-  readonly isFirstStart: boolean;
   /** Commands to run before the README's last line, which starts the service. */
   readonly beforeStart?: string;
 }
@@ -54,12 +53,11 @@ export class Manual {
   }
 
   /** Copies a member's directory to its machine, and runs step 3 of the generated README there. */
-  async install(host: string, { isFirstStart, beforeStart = '' }: InstallOptions): Promise<void> {
+  async install(host: string, { beforeStart = '' }: InstallOptions = {}): Promise<void> {
     const directory = host.replace('zk', 'server-');
     const readme = await this.sh(`scp -r ensemble/${directory} ${host}: && cat ensemble/README.txt`);
     const lines = /^3\. .*\n\n((?: .*\n)+)/m.exec(readme)![1].trimEnd().split('\n');
-    const chosen = lines.filter((line) => isFirstStart || !line.includes('initialize'));
-    await this.sh([`cd ${directory}`, ...chosen.slice(0, -1), beforeStart, chosen.at(-1)].join('\n'), { on: host });
+    await this.sh([`cd ${directory}`, ...lines.slice(0, -1), beforeStart, lines.at(-1)].join('\n'), { on: host });
   }
 
   /** Waits until every member serves, and returns the leader's host. */
@@ -108,7 +106,7 @@ export async function generate(flags = ''): Promise<Manual> {
 /** Steps 1 to 3. The tree then has the node /hello. */
 export async function setUp(flags = ''): Promise<Manual> {
   const manual = await generate(flags);
-  await Promise.all(members.map((host) => manual.install(host, { isFirstStart: true })));
+  await Promise.all(members.map((host) => manual.install(host)));
   for (const on of members) await manual.run('install', 'corral health', { on });
   expect(await manual.run('ensemble', 'corral context add admin')).toContain('3 voters, 3 up, survives 1 failure');
   return manual;

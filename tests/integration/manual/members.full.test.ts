@@ -59,7 +59,7 @@ it('renewed certificates come into use without a restart, and a revoked one is r
 /** Makes the files of new servers, and starts them. */
 async function startNew(manual: Manual, ids: readonly number[], beforeStart = ''): Promise<void> {
   await manual.run('reconfiguration', 'cp -r ensemble/server-1', { values: { '4 5 6': ids.join(' ') } });
-  for (const id of ids) await manual.install(`zk${id}`, { isFirstStart: false, beforeStart });
+  for (const id of ids) await manual.install(`zk${id}`, { beforeStart });
 }
 
 const synchronized = (manual: Manual, hosts: string[]): Promise<void> =>

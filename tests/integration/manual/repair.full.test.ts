@@ -65,11 +65,11 @@ it('the last member runs alone', async () => {
 
 it('a new ensemble starts with a majority', async () => {
   const manual = await generate();
-  for (const host of ['zk1', 'zk2']) await manual.install(host, { isFirstStart: false });
+  for (const host of ['zk1', 'zk2']) await manual.install(host);
   await manual.run('ensemble', 'corral context add admin', { exit: 3 });
   await manual.run('repair', 'corral cluster initialize');
   await soon(() => manual.sh('corral create /hello world'));
-  await manual.install('zk3', { isFirstStart: false });
+  await manual.install('zk3');
   await manual.leader();
   expect(await manual.valuesOf('/hello')).toEqual(everywhere);
 });

@@ -78,10 +78,13 @@ describe('corral init', () => {
     expect(files).toHaveLength(written.filter((entry) => entry.isFile()).length);
   });
 
-  it('writes the initialize marker to the log directory of voters only', async () => {
-    await init('--ensemble', '3', '--observers', '1', '--data-log-dir', '/log');
-    expect(await readdir(join(dir, 'server-1', 'data-log'))).toEqual(['initialize']);
-    expect(await readdir(join(dir, 'server-4'))).not.toContain('data-log');
+  it('writes no file initialize, with which a reinstalled member would vote while it is empty', async () => {
+    await init('--ensemble', '3', '--data-log-dir', '/log');
+    expect((await readdir(dir, { recursive: true })).filter((name) => name.endsWith('initialize'))).toEqual([]);
+  });
+
+  it('lets the service write to both directories', async () => {
+    await init('--ensemble', '3', '--data-log-dir', '/log');
     expect(await text('server-1', 'corral.service')).toContain('ReadWritePaths=/var/lib/corral /log\n');
   });
 

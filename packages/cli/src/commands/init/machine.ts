@@ -1,4 +1,4 @@
-// The files of one machine: zoo.cfg, myid, the `initialize` marker and the systemd unit.
+// The files of one machine: zoo.cfg, myid and the systemd unit.
 
 import { formatMember } from '@corral/protocol';
 import type { Plan, PlannedMember } from './plan.ts';
@@ -48,21 +48,15 @@ export function zooCfg(plan: Plan, { id, host, role }: PlannedMember): string {
   ].join('\n');
 }
 
-/** The contents of the directory `server-N`. */
+/** The directory `server-N`. It has no file `initialize`: installed again on a new disk, that would let an empty member vote. */
 export function machineFiles(plan: Plan, member: PlannedMember): Files {
   const directory = `server-${member.id}`;
-  const files = new Map([
+  return new Map([
     [`${directory}/zoo.cfg`, zooCfg(plan, member)],
     [`${directory}/corral.service`, systemdUnit(plan)],
     [`${directory}/data/myid`, `${member.id}\n`],
   ]);
-  if (member.role === 'participant') files.set(`${directory}/${logSubdirectory(plan)}/initialize`, '');
-  return files;
 }
-
-/** The subdirectory of `server-N` for files that belong in dataLogDir. */
-export const logSubdirectory = ({ dataDir, dataLogDir }: Plan): string =>
-  dataLogDir === dataDir ? 'data' : 'data-log';
 
 /** The command that runs Corral on the servers. systemd looks up a bare name in /usr/local/bin and /usr/bin. */
 export const commandIn = (installDir: string | undefined): string =>

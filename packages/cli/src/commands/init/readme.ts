@@ -2,7 +2,7 @@
 
 import { formatHostPort, zxidZero } from '@corral/protocol';
 import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
-import { commandIn, logSubdirectory } from './machine.ts';
+import { commandIn } from './machine.ts';
 import type { Plan } from './plan.ts';
 import { shellQuote } from '../../lib/shell-quote.ts';
 import { adminPort } from './tls.ts';
@@ -37,14 +37,11 @@ export function readme(plan: Plan): string {
       : [`     test -d ${confDir} || install -d -m 0755 ${confDir}`, `     install -m 0644 zoo.cfg ${confDir}/`]),
     ...(plan.tls.length > 0 ? [`     install -D -o ${user} -g ${user} -m 0600 -t ${confDir}/tls tls/*`] : []),
     `     install -o ${user} -g ${user} -m 0640 data/myid ${dataDir}/`,
-    `     install -o ${user} -g ${user} -m 0640 ${logSubdirectory(plan)}/initialize ${dataLogDir}/`,
     '     install -m 0644 corral.service /etc/systemd/system/',
     '     systemctl daemon-reload && systemctl enable --now corral',
     '',
-    '   The file "initialize" says that a new ensemble may begin with an empty directory. Copy it this once and never',
-    '   again: a server that has lost its data must not vote as if it had had none. Observers have no such file.',
     '   Once the ensemble has run, begin with "A NEW OR REPLACED MACHINE" below.',
-    '4. When more than half of the voters run:',
+    '4. The ensemble forms when all voters run; to begin with a majority, run corral cluster initialize. Then:',
     '',
     ...statusCommands(plan).map((command) => `     ${commandIn(installDir)} ${command}`),
     '',
@@ -149,12 +146,11 @@ function newMachineLines(plan: Plan): string[] {
     `       ssh $member 'cd ${confDir} && cat zoo.cfg $(sed -n s/^dynamicConfigFile=//p zoo.cfg)' |`,
     `         grep -Ev '^(dynamicConfigFile|peerType)' > $new/zoo.cfg`,
     '       ssh $member systemctl cat corral > $new/corral.service',
-    '       rm -f $new/data*/initialize',
     '     )',
     '',
     '   If it fails, correct the cause before you go on. If no member is left, skip the ssh commands.',
     '   For a new id, add its server.N line to that zoo.cfg, and see reconfiguration.md for making it a member.',
-    'c. Follow steps 1 to 3 above, without the line for "initialize". Before the last line, copy any other file that',
+    'c. Follow steps 1 to 3 above. Before the last line, copy any other file that',
     '   zoo.cfg names from MEMBER, with its owner and mode. If zoo.cfg holds a secret, give it the owner and mode that it',
     plan.reconfig ? '   has there.' : `   has there. If it has reconfigEnabled=true, run: chown ${user}: ${confDir}`,
     'd. Compare the members: corral doctor',
