@@ -59,6 +59,15 @@ const afterNode20 = [
     "[object.callee.object.name!='Object']",
 ];
 
+/** What node:fs offers apart from writing. Nobody relies on the absence of a file that `rm` deletes. */
+const notWriting =
+  '(access|exists|lstat|fstat|stat|statfs|readFile|readdir|readlink|realpath|rm|rmdir)(Sync)?|constants|createReadStream|watch';
+const fileModule = '[source.value=/^(node:)?fs(.promises)?$/]';
+const fileWrites = [
+  `ImportDeclaration[importKind!='type']${fileModule} > :not(Literal, [imported.name=/^(${notWriting})$/])`,
+  `ImportExpression${fileModule}`,
+];
+
 export default {
   meta: { name: 'corral' },
   rules: {
@@ -73,6 +82,7 @@ export default {
       "BinaryExpression[operator='in'][left.type='Identifier'][left.name!='brand']",
       'look up a key with Object.hasOwn',
     ),
+    'synced-files': forbid(fileWrites.join(', '), 'write files with lib/atomic-file.ts, which syncs them'),
     'no-markup': forbid(
       ':matches(Identifier, JSXIdentifier)[name=/^(dangerouslySetInnerHTML|(inner|outer|insertAdjacent)HTML)$/]',
       'build elements with JSX, and show the text of users with <Safe>',

@@ -39,6 +39,7 @@ function processContext(): Context {
     stdin: process.stdin,
     terminal:
       process.stdin.isTTY && process.stdout.isTTY ? { input: process.stdin, output: process.stdout } : undefined,
+    // oxlint-disable-next-line corral/synced-files -- it only reads
     readFile: async (path) => (await import('node:fs/promises')).readFile(path),
     interrupted() {
       if (interruption === null) {

@@ -1,17 +1,16 @@
 // Downloads and restores snapshots with the AdminServer commands of ZooKeeper 3.9. A download is validated in full
 // before it gets its final name.
 
-import { randomUUID } from 'node:crypto';
-import { constants, createWriteStream, existsSync } from 'node:fs';
-import { copyFile, link, lstat, rm, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { lstat, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import type { ReadableStream } from 'node:stream/web';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
 import { askCommand, hexOf, refusalIn } from '@corral/server/cluster';
 import { renameFile } from '@corral/server/platform';
 import { queryTimeoutMs } from '../connection/servers.ts';
+import { nameExclusively, ownerOnly, withPartialFile } from '../lib/atomic-file.ts';
 import { CodedError, UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
 import { AdminError, asFailure } from './failures.ts';
@@ -48,11 +47,7 @@ export async function saveSnapshot(
   if (!isDir && !replace) await requireAbsent(target);
   const response = await request(source);
   const reported = zxidOf(response);
-  const partial = join(directory, `.corral-snapshot-${randomUUID()}.part`);
-  try {
-    const body = Readable.fromWeb(response.body as ReadableStream<Uint8Array>);
-    const output = createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true });
-    await pipeline(body, counted(progress), output, { signal: source.signal });
+  return withPartialFile(directory, chunksOf(response, progress), { mode: ownerOnly }, async (partial) => {
     const facts = inspectSnapshot(new NodeFiles(), partial);
     if (!facts.valid) throw new Error(`the snapshot is incomplete: ${facts.problem}`);
     const { nodes, lastZxid } = facts.summary;
@@ -60,21 +55,12 @@ export async function saveSnapshot(
     const file = isDir ? join(directory, `snapshot.${reported.replace(/^0x/, '')}`) : target;
     if (replace) await renameFile(partial, file);
     // If the target directory already has a valid snapshot with this zxid, keep it: it holds the same state.
-    else if (!isDir || !isWhole(file)) await keepAs(file, partial).catch(refuseToReplace(file));
+    else if (!isDir || !isWhole(file)) await nameExclusively(partial, file).catch(refuseToReplace(file));
     return { file, zxid, nodes, bytes: (await stat(file)).size };
-  } finally {
-    await rm(partial, { force: true });
-  }
+  });
 }
 
 const isWhole = (file: string): boolean => existsSync(file) && inspectSnapshot(new NodeFiles(), file).valid;
-
-/** Gives the download `partial` the name `file`, failing if that exists. Copies if hard links are unsupported. */
-const keepAs = (file: string, partial: string): Promise<void> =>
-  link(partial, file).catch((error: unknown) => {
-    if (hasCode(error, 'EEXIST')) throw error;
-    return copyFile(partial, file, constants.COPYFILE_EXCL);
-  });
 
 const requireAbsent = (file: string): Promise<void> =>
   lstat(file).then(
@@ -102,14 +88,13 @@ const isExistingDir = (target: string): Promise<boolean> =>
     () => false,
   );
 
-const counted = ({ count }: Progress) =>
-  async function* through(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    let bytes = 0;
-    for await (const chunk of source) {
-      count((bytes += chunk.length));
-      yield chunk;
-    }
-  };
+async function* chunksOf({ body }: Response, { count }: Progress): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for await (const chunk of body as ReadableStream<Uint8Array>) {
+    count((bytes += chunk.length));
+    yield chunk;
+  }
+}
 
 const slowAdvice = 'the server is up, and probably still writes the snapshot: raise --timeout';
 

@@ -1,12 +1,12 @@
 // The file of saved connections. It holds references to secrets rather than secrets, but still has mode 0600.
 
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { editDistance } from '@corral/server/text';
 import { isRecord, parseJson } from '@corral/shell/json';
-import { writeAtomically } from '../lib/atomic-file.ts';
+import { makeDirectories, writePrivately } from '../lib/atomic-file.ts';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { decodeFile, located } from '../lib/user-input.ts';
@@ -144,13 +144,9 @@ function checkKeys(value: unknown, types: Readonly<Record<string, JsonType>>, is
   }
 }
 
-const ownerOnly = 0o600;
-
 export async function writeContexts(context: Context, saved: SavedContexts): Promise<void> {
   const file = contextsFile(context);
   if (file === '') throw new UsageError('CORRAL_CONFIG is empty, so no context can be saved; unset it, or name a file');
-  await mkdir(dirname(file), { recursive: true });
-  await writeAtomically(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
-  // Restrict an existing file too: the `mode` of the write applies only to a new one.
-  await chmod(file, ownerOnly);
+  await makeDirectories(dirname(file));
+  await writePrivately(file, `${JSON.stringify(saved, null, 2)}\n`);
 }

@@ -22,7 +22,11 @@ export interface Context {
   /** Changes the state of this process, and so of its future children. */
   enter?(state: ProcessState): void;
   /** Receives the command's results. */
-  readonly stdout: { write(bytes: Uint8Array | string): unknown; readonly isTTY?: boolean | undefined };
+  readonly stdout: {
+    write(bytes: Uint8Array | string): unknown;
+    readonly isTTY?: boolean | undefined;
+    readonly fd?: number | undefined;
+  };
   /** Resolves once stdout is flushed; rejects on a write error. `queue take` awaits it before acknowledging an item. */
   written?(): Promise<void>;
   /** A closed stdout ends a command with exit code 0. One that prints before it changes data must call this first. */

@@ -41,6 +41,7 @@ export function printable<C extends Pick<Context, 'stdout' | 'stderr'>>(context:
     ...context,
     stdout: {
       isTTY: stdout.isTTY,
+      fd: stdout.fd,
       write(data) {
         if (typeof data === 'string') return stdout.write(text(data, stdout.isTTY));
         return stdout.write(stdout.isTTY === true ? text(Buffer.from(data).toString(), true) : data);

@@ -32,7 +32,7 @@ describe('corral snapshot', () => {
     expect(parts[0]).toEqual({ path: '/app', bytes: 4, nodes: 4 });
     expect(parts).toContainEqual({ path: '/app/config', bytes: 2, nodes: 1 });
     expect((await corral(['export', `file:${before}#/app/lease`])).out).toContain('"type": "ttl"');
-    expect((await readdir(directory)).filter((name) => name.endsWith('.part'))).toEqual([]);
+    expect((await readdir(directory)).filter((name) => name.includes('.part'))).toEqual([]);
   });
 
   it('reports a missing directory and the rate limit', async () => {

@@ -1,9 +1,9 @@
 // One chain of a backup (a snapshot and the log after it), as its manifest and the names of its objects describe it.
 
 import { formatZxid } from '@corral/protocol';
+import { partialPrefix } from '../../lib/atomic-file.ts';
 import { isLabels, isManifest, isPart, parseSegment, positionText } from './objects.ts';
 import type { Manifest, Position, Segment } from './objects.ts';
-import { partialPrefix } from './store.ts';
 import type { Store } from './store.ts';
 
 /** The directory of one chain, which may be unfinished or damaged. */

@@ -2,12 +2,13 @@
 // The result is the same on every machine. See design decision 31.
 
 import { existsSync } from 'node:fs';
-import { mkdir, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { snapshotFileName, snapshotOf } from '@corral/core';
 import type { RestoredState, TxnHeader } from '@corral/core';
 import { epochMax, epochOf, formatZxid, systemPaths, zxidOf, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
+import { makeDirectories, partialPrefix } from '../../lib/atomic-file.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { countSegmentsAfter, openArchive } from './archive.ts';
 import { readCatalog } from './catalog.ts';
@@ -19,7 +20,7 @@ import type { Point } from './restore-point.ts';
 import { hashOf } from './objects.ts';
 import { digestProblem, loadSnapshot, replay } from './replay.ts';
 import type { Reading } from './replay.ts';
-import { Damaged, makeDirectory, partialPrefix, writePrivately } from './store.ts';
+import { Damaged, makeDirectory, writePrivately } from './store.ts';
 
 export interface RestoreOptions extends Point {
   readonly dataDir: string;
@@ -56,7 +57,7 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   const sessionsEnded = resetSessionsAndConfig(state, zxid, time);
   const file = join(directory, snapshotFileName(zxid));
   // Parent directories get the default mode, not 0700, because the server may run as another user.
-  await mkdir(dirname(options.dataDir), { recursive: true });
+  await makeDirectories(dirname(options.dataDir));
   for (const path of [options.dataDir, directory]) await makeDirectory(path);
   await writePrivately(file, chunksOf(state, zxid));
   const moment = { history: chain.history, zxid: reached, time: new Date(time).toISOString() };

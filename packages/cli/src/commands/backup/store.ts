@@ -1,9 +1,9 @@
 // The backup store interface, and its implementation on a directory. Objects are immutable, so no lock is needed.
 
-import { randomUUID } from 'node:crypto';
-import { readFile, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { readFile, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { makePrivateDirectory, newFileMode, renameFile, syncDirectory } from '@corral/server/platform';
+import { makePrivateDirectory, newFileMode } from '@corral/server/platform';
+import { replaceFile, syncNames } from '../../lib/atomic-file.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
 
 /** The object store that holds a backup: a directory or S3. Keys have the form `chain-…/name`. */
@@ -31,8 +31,6 @@ export class Damaged extends Error {
 
 /** Keys without this prefix are not part of the backup and are never touched. */
 export const chainPrefix = 'chain-';
-/** Prefix of temporary files. */
-export const partialPrefix = '.partial-';
 /** Size limit of an object, compressed or not. Only a huge transaction makes one exceed a few megabytes. */
 export const objectBytesMax = 128 << 20;
 /** The number of listed directories that stay in memory. */
@@ -91,23 +89,13 @@ export async function makeDirectory(path: string): Promise<void> {
   } catch (error) {
     return unless('EEXIST')(error);
   }
-  await syncParent(path);
+  await syncNames(dirname(path));
 }
 
 /** Writes a private file atomically and durably. */
 export async function writePrivately(path: string, chunks: Iterable<Uint8Array>): Promise<void> {
-  const partial = join(dirname(path), `${partialPrefix}${randomUUID()}`);
-  try {
-    await writeFile(partial, chunks, { flag: 'wx', mode: await newFileMode(path), flush: true });
-    await renameFile(partial, path);
-  } finally {
-    await rm(partial, { force: true });
-  }
-  await syncParent(path);
+  await replaceFile(path, chunks, { mode: await newFileMode(path) });
 }
-
-/** Some network file systems neither support nor need fsync on a directory. */
-const syncParent = (path: string): Promise<void> => syncDirectory(dirname(path)).catch(unless('EINVAL'));
 
 /** Buffers a body. Returns undefined as soon as it exceeds `objectBytesMax`. */
 export async function bounded(

@@ -4,7 +4,7 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { writeAtomically } from '../../lib/atomic-file.ts';
+import { isNameOf, writePrivately, writeRedirected } from '../../lib/atomic-file.ts';
 import type { Context } from '../../lib/context.ts';
 import { CodedError, hasCode } from '../../lib/exit-codes.ts';
 import { examples, line } from '../../lib/verb.ts';
@@ -29,7 +29,7 @@ export function registerExport(program: Command, context: Context): void {
   const command = program
     .command('export')
     .argument('<path>', treeSourceHelp)
-    .option('-f, --file <file>', 'output file (default: standard output)')
+    .option('-f, --file <file>', 'output file, which only you can read (default: standard output)')
     .addOption(
       new Option('--as <format>', 'file format (default: from the file extension, or json)').choices([
         ...documentFormats,
@@ -49,8 +49,7 @@ export function registerExport(program: Command, context: Context): void {
         writable(flags.counters ? nodes : nodes.map((node) => ({ ...node, sequence: undefined })), top, flags),
         flags.as ?? formatOf(flags.file ?? globals.output),
       );
-      if (flags.file === undefined) context.stdout.write(Buffer.from(text));
-      else await writeAtomically(flags.file, text);
+      await save(text, flags.file, context);
       for (const left of skipped) context.stderr.write(line(`skipped ${left}: it is ephemeral`));
       context.stderr.write(line(`${nodes.length} nodes exported`));
     });
@@ -62,6 +61,16 @@ export function registerExport(program: Command, context: Context): void {
     'export /config --at 1h',
     'export snapshot.1f#/config',
   );
+}
+
+async function save(text: string, file: string | undefined, context: Context): Promise<void> {
+  const { fd } = context.stdout;
+  if (file !== undefined && (fd === undefined || !(await isNameOf(fd, file)))) return writePrivately(file, text);
+  const print = async (): Promise<void> => {
+    context.stdout.write(Buffer.from(text));
+    await context.written?.();
+  };
+  return fd === undefined ? print() : writeRedirected(fd, print);
 }
 
 /** Reads the subtree to export. Throws if its root is missing, instead of producing an empty export. */

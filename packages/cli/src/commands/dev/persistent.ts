@@ -1,9 +1,10 @@
 // `corral dev --nodes 3 --persist DIR`: an ensemble on fixed client ports, with its data in DIR/1 to DIR/3.
 
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { propertyValue } from '@corral/server/text';
+import { makeDirectories, removeFile, writeAtomically } from '../../lib/atomic-file.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { shellQuote } from '../../lib/shell-quote.ts';
@@ -28,7 +29,7 @@ interface Options {
 export async function startPersistent(options: Options, context: Context): Promise<Playground> {
   await checkPorts(options);
   const layout = await withFreeAdminPorts(layoutOf(options), context);
-  writeConfigs(layout, options);
+  await writeConfigs(layout, options);
   const members = layout.map((each) => new ProcessMember(each, context));
   const consoleUrls = await Promise.all(members.map((member) => member.restart()));
   const poll = setInterval(() => members.forEach((member) => void member.poll()), pollMs).unref();
@@ -100,7 +101,7 @@ async function checkPorts(options: Options): Promise<void> {
   throw new Error([...used, advice, command].join('\n'));
 }
 
-function writeConfigs(layout: readonly MemberLayout[], { consoleMode }: Options): void {
+async function writeConfigs(layout: readonly MemberLayout[], { consoleMode }: Options): Promise<void> {
   // Only a new ensemble is initialized: a server that lost its data must not vote as if it never had any.
   const isNew = layout.every(({ dir }) => !existsSync(join(dir, 'version-2')));
   const servers = layout.map(
@@ -111,13 +112,13 @@ function writeConfigs(layout: readonly MemberLayout[], { consoleMode }: Options)
   for (const { id, dir, ports } of layout) {
     const admin = ['admin.serverAddress=127.0.0.1', `admin.serverPort=${ports.admin}`, `console.members=${consoles}`];
     if (consoleMode !== undefined) admin.push(`console.mode=${consoleMode}`);
-    mkdirSync(dir, { recursive: true });
-    writeFileSync(join(dir, 'myid'), `${id}\n`);
-    writeFileSync(
+    await makeDirectories(dir);
+    await writeAtomically(join(dir, 'myid'), `${id}\n`);
+    await writeAtomically(
       join(dir, 'zoo.cfg'),
       [`dataDir=${propertyValue(dir)}`, ...timing, ...admin, ...servers, ''].join('\n'),
     );
-    if (isNew) writeFileSync(join(dir, 'initialize'), '');
-    else rmSync(join(dir, 'initialize'), { force: true });
+    if (isNew) await writeAtomically(join(dir, 'initialize'), '');
+    else await removeFile(join(dir, 'initialize'));
   }
 }

@@ -2,10 +2,10 @@
 // inside --dir, and overwrites nothing without --force.
 
 import { existsSync, readdirSync } from 'node:fs';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { makeDirectories, ownerOnly, replaceFile } from '../../lib/atomic-file.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { printJson, report } from '../../lib/output.ts';
@@ -141,10 +141,8 @@ function overview({ members, tls }: Plan, dir: string): string {
 async function writeFiles(dir: string, files: Files, isSecret: (name: string) => boolean): Promise<void> {
   for (const [name, content] of files) {
     const path = join(dir, name);
-    await mkdir(dirname(path), { recursive: true });
-    // Remove the old file before writing: it would keep its mode, and a symlink would be followed.
-    await rm(path, { force: true });
-    await writeFile(path, content, { flag: 'wx', mode: isSecret(name) ? 0o600 : 0o666 });
+    await makeDirectories(dirname(path));
+    await replaceFile(path, content, { mode: isSecret(name) ? ownerOnly : 0o666 });
   }
 }
 

@@ -2,14 +2,13 @@
 
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { appendFile, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readCertificates, subjectOf } from '@corral/server';
 import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@corral/server/authority';
 import type { CertificateRequest, Credentials } from '@corral/server/authority';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { decodePem } from '../../lib/user-input.ts';
-import { writeAtomically } from '../../lib/atomic-file.ts';
+import { appendToFile, makeDirectories, removeFile, writeAtomically } from '../../lib/atomic-file.ts';
 
 export const readPem = (file: string): string => decodePem(file, readFileSync(file));
 
@@ -39,7 +38,7 @@ export class CaDirectory {
     if (this.exists)
       throw new UsageError(`${this.#dir} already contains a certificate authority; use another --dir for a new one`);
     const authority = await createAuthority(days);
-    await mkdir(this.#dir, { recursive: true });
+    await makeDirectories(this.#dir);
     await writeAtomically(join(this.#dir, own.key), authority.key, secret);
     await writeAtomically(this.caFile, authority.cert);
     await writeAtomically(this.crlFile, await revocationList(authority, []));
@@ -84,7 +83,7 @@ export class CaDirectory {
     const file = this.fileOf(request.name);
     const hosts = (request.hosts ?? []).map((host) => host.replace(/\.$|%.*/, ''));
     const credentials = await issue(this.#authority(), { ...request, hosts });
-    await appendFile(join(this.#dir, own.issued), credentials.cert);
+    await appendToFile(join(this.#dir, own.issued), credentials.cert);
     await writeAtomically(file, keyStoreOf(credentials), secret);
     return file;
   }
@@ -94,7 +93,7 @@ export class CaDirectory {
     const certs = this.#issuedTo(name).map(String);
     const list = await revocationList(this.#authority(), certs, readPem(this.crlFile));
     await writeAtomically(this.crlFile, list);
-    await rm(this.fileOf(name), { force: true });
+    await removeFile(this.fileOf(name));
   }
 
   hasRevoked(certificate: X509Certificate): boolean {

@@ -1,7 +1,7 @@
 // corral server start | stop | restart | status: a background server with the messages, pid file and exit codes of
 // zkServer.sh. Under a service manager, run `corral server` in the foreground instead.
 
-import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +12,7 @@ import { isAlive, requestStop } from '@corral/server/platform';
 import { apacheOn } from '../../installation/inspect.ts';
 import { processesOf } from '../../installation/java-process.ts';
 import { reviewStartup } from '../../installation/review.ts';
+import { makeDirectories } from '../../lib/atomic-file.ts';
 import type { Context } from '../../lib/context.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { version } from '../../lib/version.ts';
@@ -72,7 +73,7 @@ async function checkRestart(config: Config, service: Service): Promise<void> {
   const log = logFileOf(config, service);
   const audit = config.auditEnabled && config.auditFile !== undefined ? [resolve(cwd, config.auditFile)] : [];
   try {
-    mkdirSync(dirname(log), { recursive: true });
+    await makeDirectories(dirname(log));
     for (const file of [log, ...audit]) accessSync(existsSync(file) ? file : dirname(file), constants.W_OK);
   } catch (error) {
     problems.push(`the log or audit.file cannot be written (${(error as Error).message})`);

@@ -1,11 +1,12 @@
 // The interactive shell: line editing, persistent history and Tab completion.
 
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Interface } from 'node:readline';
 import { complete } from '@corral/shell';
 import type { Shell } from '@corral/shell';
+import { writePrivately } from '../../lib/atomic-file.ts';
 import type { Context, Terminal } from '../../lib/context.ts';
 import { home } from '../../connection/contexts.ts';
 import { isPlain } from '../../lib/terminal.ts';
@@ -38,7 +39,7 @@ export async function repl(shell: Shell, terminal: Terminal, context: Context): 
     rl.close();
     const kept = history.filter((line) => !isSecret(line)).slice(0, historyMax);
     // Ignore write errors: the shell works without a saved command history.
-    if (kept.length > 0) await writeFile(file, `${kept.join('\n')}\n`, { mode: 0o600 }).catch(() => undefined);
+    if (kept.length > 0) await writePrivately(file, `${kept.join('\n')}\n`).catch(() => undefined);
   }
 }
 
