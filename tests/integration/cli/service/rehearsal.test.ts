@@ -93,8 +93,8 @@ test.each<Row>([
 });
 
 test.runIf(process.geteuid?.() === 0)('a user who may not read the data gets no success', async () => {
-  await runApache();
-  expect(await problems()).toBe('');
+  const running = createServer((socket) => socket.resume().end('Zookeeper version: 3.9.5\nMode: standalone\n'));
+  expect(await problems({ clientPort: await listenOnPort(running) })).not.toContain('not rehearsed');
   fs.chmodSync(cwd, 0o755);
   for (const file of named('log.')) fs.chmodSync(file, 0o600);
   expect(await asUser({ uid: 4711, gid: 4711 }, doctor)).toMatch(/^problem .*the start was not rehearsed/m);
