@@ -101,7 +101,6 @@ server.on('close', (code, signal) => {
 /** A running Corral holds both its port and its data directory, but the server reports only the first obstacle. */
 async function adviseSecondServer() {
   const port = await freePortFrom(2182);
-  // Without the user's address, the advised server would accept clients from other machines.
   const { values } = parseArgs({ args, options: { 'client-address': { type: 'string' } }, strict: false });
   const address = values['client-address'];
   const flags = `--client-port ${port} --data-dir data/${port}${address ? ` --client-address ${address}` : ''}`;

@@ -4,7 +4,9 @@
 export const defaultsInChinese: Readonly<Record<string, string | undefined>> = {
   none: '无',
   '2181 without a configuration file, otherwise none': '没有配置文件时为 2181，否则无',
-  'all addresses': '所有地址',
+  'all addresses; loopback if standalone without a configuration file': '所有地址；没有配置文件的单机服务器为回环地址',
+  'all addresses; clientPortAddress if standalone without a configuration file':
+    '所有地址；没有配置文件的单机服务器为 clientPortAddress',
   './data without a configuration file, otherwise required': '没有配置文件时为 ./data，否则必填',
   '24, or 0 if an autopurge setting is given': '24；设置了 autopurge 的配置项时为 0',
   '10240, or a tenth of the disk if that is less': '10240 与磁盘容量的十分之一中较小的一个',

@@ -15,6 +15,7 @@ import { takeJaasProperties } from './jaas-properties.ts';
 import type { JaasProperties } from './jaas-properties.ts';
 import { checkJavaPaths } from './java-paths.ts';
 import { javaSpelling, literalSyntax, overlookedByApache, reasonForDefault } from './java-values.ts';
+import { takeLocalDefault } from './local-default.ts';
 import { secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { Membership } from './members.ts';
@@ -38,6 +39,8 @@ export type Config = SettingValues & {
   readonly myId: number | undefined;
   /** The server id shown by `conf`: 0 when standalone, as in Apache. */
   readonly serverId: number;
+  /** True if the client port is on loopback only because nothing names its address. */
+  readonly isLocalByDefault?: true;
   /** SASL users from the image variables. */
   readonly imageLogins?: ImageLogins | undefined;
   /** The system properties that the JAAS file refers to. */
@@ -113,6 +116,7 @@ export function loadConfig(
   checkUnreadSettings(draft, collected, files);
   continueAuditFile(draft, collected.logDir, files);
   const auditTimeZone = takeAuditTimeZone(draft, collected.entries);
+  const isLocalByDefault = ensemble === undefined && takeLocalDefault(draft, collected);
   if (draft.problems.length > 0) {
     const problems = [...draft.problems, ...typoHints(draft)];
     if (input.onProblems === undefined) throw new ConfigError(problems);
@@ -123,6 +127,7 @@ export function loadConfig(
     myId,
     serverId: ensemble?.sid ?? 0,
     imageLogins,
+    ...(isLocalByDefault && { isLocalByDefault }),
     ...(jaasProperties && { jaasProperties }),
     ...(auditTimeZone && { auditTimeZone }),
   };

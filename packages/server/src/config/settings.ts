@@ -34,6 +34,7 @@ const kibOrOff = integer({ min: -1, max: Number.MAX_SAFE_INTEGER, raisedToMin: t
 /** Marks a value that is derived from other settings, as in Apache. */
 export const derived = -1;
 const scalesWithMemory = ' The default is lower where memory is limited; see the sizing guide.';
+const asClient = { fallbackText: 'all addresses; clientPortAddress if standalone without a configuration file' };
 
 const network = {
   clientPort: cfg('clientPort', port, undefined, 'Port for clients.', {
@@ -42,7 +43,7 @@ const network = {
   }),
   clientPortAddress: cfg('clientPortAddress', address, undefined, 'Address the client port is bound to.', {
     flag: '--client-address',
-    fallbackText: 'all addresses',
+    fallbackText: 'all addresses; loopback if standalone without a configuration file',
   }),
   secureClientPort: cfg(
     'secureClientPort',
@@ -50,9 +51,7 @@ const network = {
     undefined,
     'Port for clients that use TLS. Without clientPort it is the only one. A server.N line may name it.',
   ),
-  secureClientPortAddress: cfg('secureClientPortAddress', address, undefined, 'Address of the TLS port.', {
-    fallbackText: 'all addresses',
-  }),
+  secureClientPortAddress: cfg('secureClientPortAddress', address, undefined, 'Address of the TLS port.', asClient),
   isIpv4Only: plain(
     'java.net.preferIPv4Stack',
     boolean,
@@ -441,7 +440,7 @@ const operations = {
       'mntr as in Apache. The AdminServer has /metrics in any case.',
     { fallbackText: 'DefaultMetricsProvider' },
   ),
-  metricsAddress: cfg('metricsProvider.httpHost', address, '0.0.0.0', 'Address of the metrics port.'),
+  metricsAddress: cfg('metricsProvider.httpHost', address, '0.0.0.0', 'Address of the metrics port.', asClient),
   metricsPort: cfg('metricsProvider.httpPort', portOrOff, 7000, 'HTTP port for Prometheus metrics.'),
   metricsExportProcess: cfg('metricsProvider.exportJvmInfo', boolean, true, 'Also export process metrics.'),
   logLevel: hot(

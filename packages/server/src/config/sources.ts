@@ -43,6 +43,8 @@ export interface Collected {
   readonly problems: string[];
   readonly ignored: { key: string; reason: string }[];
   readonly configFile: string | undefined;
+  /** True in a container of Corral's or ZooKeeper's image, which both set ZOO_CONF_DIR. */
+  readonly isImage: boolean;
   /** False if the configuration file is unreadable. Further validation is then skipped. */
   readonly isFileRead: boolean;
   readonly fileEntries: readonly PropertyEntry[];
@@ -100,6 +102,7 @@ export function collect(input: LoadInput): Collected {
     problems,
     ignored,
     configFile,
+    isImage: Boolean(input.env['ZOO_CONF_DIR']),
     isFileRead: configFile === undefined || file !== undefined,
     fileEntries: file ?? [],
     imageServerId: named === undefined ? image.serverId : undefined,

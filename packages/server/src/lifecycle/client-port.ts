@@ -81,6 +81,7 @@ export function clientPort(
         failed: handshakeReporter(logger, 'client port'),
       },
       isIpv4Only: config.isIpv4Only,
+      isLocalByDefault: config.isLocalByDefault,
       warn: (message) => logger.warn({}, `client port: ${message}`),
       backlog: config.clientPortListenBacklog,
       perAddressMax: config.maxClientCnxns,

@@ -173,6 +173,8 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
   const isServing = server.host.engine.isServing;
   const message = isServing ? 'serving clients' : 'listening; clients are served when there is a leader';
   logger.info({ ...where, dataDir: config.dataDir, config: configFile ?? 'defaults' }, message);
+  if (config.isLocalByDefault)
+    logger.info({}, 'only this machine can connect; to serve others, add --client-address 0.0.0.0 or use a zoo.cfg');
 }
 
 /** Opens the AdminServer. Runs before other ports open, as loading the HTTP library would stall clients and peers. */

@@ -65,7 +65,7 @@ function explainNetworkError(
       : 'the configuration';
   const wrongId = isOwn
     ? `; if server.${own.sid} is another machine, change ${config.dataDir}/myid, otherwise correct the line or set quorumListenOnAllIPs=true`
-    : '; choose a local address, or omit it to listen on all interfaces';
+    : '; choose a local address, or 0.0.0.0 for all interfaces';
   switch (code) {
     case 'EADDRINUSE':
       if (port !== undefined && port === config.secureClientPort)

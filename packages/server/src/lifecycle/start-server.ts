@@ -20,8 +20,11 @@ export interface RunningServer {
  * ports that the caller has already bound.
  */
 export async function startServer(settings: FlatSettings, held: HeldPorts = new Map()): Promise<RunningServer> {
+  const { clientPortAddress = '127.0.0.1' } = settings;
   const loaded = loadSettings({
-    clientPortAddress: '127.0.0.1',
+    clientPortAddress,
+    'metricsProvider.httpHost': clientPortAddress,
+    ...('admin.certificates' in settings && { 'admin.serverAddress': clientPortAddress }),
     ...('secureClientPort' in settings && { secureClientPortAddress: '127.0.0.1' }),
     'admin.enableServer': false,
     ...settings,

@@ -6,13 +6,15 @@ import { systemNames } from '@corral/protocol';
 export interface BindOptions {
   /** java.net.preferIPv4Stack. A host without an IPv4 address is bound all the same. */
   readonly isIpv4Only?: boolean | undefined;
+  /** 127.0.0.1 stands for this machine, so clients that reach `localhost` as ::1 are served too. */
+  readonly isLocalByDefault?: boolean | undefined;
   readonly warn?: ((message: string) => void) | undefined;
 }
 
 interface BindAddresses {
   /** Undefined means all interfaces. */
   readonly main: string | undefined;
-  /** The IPv4 address of a name whose first address is IPv6. Java binds and dials that one. */
+  /** An address of the other family. If a name's first address is IPv6, Java binds and dials its IPv4 address. */
   readonly added?: string;
   /** A socket on one of these still serves the host. */
   readonly all: readonly (string | undefined)[];
@@ -24,6 +26,8 @@ export async function addressesToBind(host: string | undefined, options: BindOpt
     const main = isIpv4Only ? '0.0.0.0' : undefined;
     return { main, all: [main] };
   }
+  if (host === '127.0.0.1' && options.isLocalByDefault === true && !isIpv4Only && (await hasIpv6Loopback()))
+    return { main: host, added: '::1', all: [host, '::1'] };
   const all = await resolve(host);
   const [main] = all;
   const ipv4 = all.find(isIPv4);
@@ -37,6 +41,12 @@ export async function addressesToBind(host: string | undefined, options: BindOpt
     return { main: ipv4, all };
   }
 }
+
+const hasIpv6Loopback = (): Promise<boolean> =>
+  tryToBind('::1', 0).then(
+    () => true,
+    () => false,
+  );
 
 export const unboundWarning = (host: string | undefined, address: string, error: unknown): string =>
   `${host} is not reachable at its address ${address}: ${(error as Error).message}`;

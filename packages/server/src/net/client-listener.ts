@@ -90,7 +90,7 @@ export class ClientListener {
   }
 
   #listeners(kind: PortKind): Listeners {
-    const { keepAlive, backlog, secure, isIpv4Only, warn } = this.#options;
+    const { keepAlive, backlog, secure, isIpv4Only, isLocalByDefault, warn } = this.#options;
     const isBare = kind === 'plain' && secure?.isUnified !== true;
     return new Listeners({
       create: () => {
@@ -102,6 +102,7 @@ export class ClientListener {
       failed: ({ message }) => this.#events.refused('', message),
       backlog,
       isIpv4Only,
+      isLocalByDefault,
       warn,
     });
   }
