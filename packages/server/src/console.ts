@@ -1,6 +1,7 @@
 // `@corral/server/console`: the HTTP server of `corral console`, and the rules that its tree shares with the local one.
 
 export { healthOf } from './cluster/members.ts';
+export { ArchiveAccess } from './history/archive-access.ts';
 export { setV8Flags } from './host/v8-flags.ts';
 export { fullPath, fullRequest, relativePath } from './http/api/common/chroot.ts';
 export { aclEntryJson, cursorOf, partsOfCursor, statJson } from './http/api/common/values.ts';

@@ -15,5 +15,6 @@ export {
 } from './http.ts';
 export type { AdminPort, AdminResult, Answer, Fetch } from './http.ts';
 export { whyNotServing } from './not-serving.ts';
+export { isHiddenName } from './hidden-names.ts';
 export { commandInRepair, isCorral, isOutOfSync, refusalIn } from './refusals.ts';
 export { askAdmin, readAdmin } from './server-stats.ts';

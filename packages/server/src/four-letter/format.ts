@@ -7,6 +7,8 @@ import { formatEnsembleConfig, formatSessionId, formatZxid, zxidHex } from '@cor
 import { environment } from '../status/environment.ts';
 import type { ConnectionStatus, ServerStatus } from '../status/server-status.ts';
 import { javaAverage, monitorLines } from '../metrics/text-format.ts';
+import type { Names } from '../metrics/source.ts';
+import { maskedByPath, maskedBySession } from '../status/shown-names.ts';
 import { escapeControls } from '../text.ts';
 
 export const versionDirectory = (directory: string): string => join(directory, 'version-2');
@@ -131,10 +133,10 @@ function sessionPart(connection: ConnectionStatus): string {
   return `,${parts.join(',')}`;
 }
 
-export function* dump(facts: ServerStatus): Generator<string> {
+export function* dump(facts: ServerStatus, names: Names): Generator<string> {
   yield 'SessionTracker dump:\n';
   yield* sessionLines(facts);
-  const owners = [...facts.ephemeralsBySession()];
+  const owners = [...maskedBySession(facts.ephemeralsBySession(), names)];
   yield `ephemeral nodes dump:\nSessions with Ephemerals (${owners.length}):\n`;
   for (const [session, paths] of owners) {
     yield `${formatSessionId(session)}:\n`;
@@ -180,16 +182,16 @@ export function wchs(facts: ServerStatus): string[] {
   return [`${connections} connections watching ${paths} paths\nTotal watches:${watches}\n`];
 }
 
-export function* wchp(facts: ServerStatus): Generator<string> {
-  for (const [path, sessions] of facts.watchesByPath()) {
+export function* wchp(facts: ServerStatus, names: Names): Generator<string> {
+  for (const [path, sessions] of maskedByPath(facts.watchesByPath(), names)) {
     yield `${escapeControls(path)}\n`;
     for (const session of sessions) yield `\t${formatSessionId(session)}\n`;
   }
   yield '\n';
 }
 
-export function* wchc(facts: ServerStatus): Generator<string> {
-  for (const [session, paths] of facts.watchesBySession()) {
+export function* wchc(facts: ServerStatus, names: Names): Generator<string> {
+  for (const [session, paths] of maskedBySession(facts.watchesBySession(), names)) {
     yield `${formatSessionId(session)}\n`;
     for (const path of paths) yield `\t${escapeControls(path)}\n`;
   }

@@ -2,10 +2,14 @@
 // matches and authorizes them; format.ts has the output.
 //
 // `4lw.commands.whitelist` works as in Apache. Without it, cheap read-only words that reveal no clients are open to
-// all, and the rest only to local callers. `stat` shows a remote caller only its own connection.
+// all, and the rest only to local callers. `stat` shows a remote caller only its own connection, and no word names
+// a node that its caller may not list.
 
+import type { Identity } from '@corral/core';
 import { formatSessionId } from '@corral/protocol';
 import type { ServerStatus } from '../status/server-status.ts';
+import type { Names } from '../metrics/source.ts';
+import { allNames, isWhitelisted } from '../status/shown-names.ts';
 import * as text from './format.ts';
 import { isLocalCaller } from '../util/addresses.ts';
 import { notServingText } from '../admin-client/not-serving.ts';
@@ -14,6 +18,8 @@ import { vote } from '../status/vote-status.ts';
 export interface Call {
   /** IP address and port of the client that sent the four-letter word. */
   readonly callerAddress: string;
+  /** Those of its address and its certificate. */
+  readonly identities?: readonly Identity[] | undefined;
   /** The eight-byte argument of stmk, if it was sent. */
   readonly argument?: Uint8Array;
 }
@@ -29,6 +35,12 @@ const everyone = (render: Word['render']): Word => ({ audience: 'everyone', alwa
 const local = (render: Word['render']): Word => ({ audience: 'local', always: false, render });
 const always = (word: Word): Word => ({ ...word, always: true });
 
+/** For a word that names nodes. */
+const naming =
+  (word: string, render: (facts: ServerStatus, names: Names) => Iterable<string>): Word['render'] =>
+  (facts, { identities = [] }) =>
+    render(facts, isWhitelisted(facts.config, word) ? allNames : facts.namesOf(identities));
+
 const words = {
   conf: everyone(text.conf),
   cons: local(text.cons),
@@ -37,12 +49,12 @@ const words = {
     return ['Connection stats reset.\n'];
   }),
   dirs: everyone(text.dirs),
-  dump: local(text.dump),
+  dump: local(naming('dump', text.dump)),
   envi: always(everyone(text.envi)),
   gtmk: always(local((facts) => [String(facts.traceMask())])),
   hash: everyone(text.hash),
   isro: always(everyone((facts) => [!facts.serving().serving ? 'null' : facts.mode() === 'read-only' ? 'ro' : 'rw'])),
-  mntr: everyone(text.mntr),
+  mntr: everyone(naming('mntr', text.mntr)),
   /** A Corral extension that lists client names. Adding them to `cons` would break its parsers. */
   name: local(clientNames),
   ruok: always(everyone(() => ['imok'])),
@@ -56,8 +68,8 @@ const words = {
   stmk: always(local(setTraceMask)),
   /** A Corral extension: reports whether this member can vote, and why it has no quorum. */
   vote: always(everyone(voteText)),
-  wchc: local(text.wchc),
-  wchp: local(text.wchp),
+  wchc: local(naming('wchc', text.wchc)),
+  wchp: local(naming('wchp', text.wchp)),
   wchs: everyone(text.wchs),
   /** Bytes that telnet sends when it is interrupted. The connection is closed without an answer. */
   telnetClose: always(everyone(() => [])),
@@ -112,7 +124,7 @@ function isEnabled(word: FourLetterWord, facts: ServerStatus, isLocal: boolean):
   if (fourLetterWhitelist === undefined) return words[word].audience === 'everyone' || isLocal;
   if (word === 'name' && fourLetterWhitelist.includes('cons')) return true;
   if (word === 'isro' && readOnlyModeEnabled) return true;
-  return fourLetterWhitelist.includes('*') || fourLetterWhitelist.includes(word);
+  return isWhitelisted(facts.config, word);
 }
 
 /** A whitelist without `conf` keeps the settings private, so `vote` leaves them out. */

@@ -107,7 +107,7 @@ export function clientPort(
         host.closed(client.link, wasCutOff);
       },
       refused: refusalReporter(logger),
-      word: (client, bytes) => answerWord(server.facts, client, bytes),
+      word: (client, bytes) => answerWord(server, client, bytes),
     },
   );
 }
@@ -129,11 +129,12 @@ function refusalReporter(logger: Logger): (address: string, reason: string) => v
 }
 
 /** Responds to a four-letter word and closes the connection. Returns false if the bytes are not one. */
-function answerWord(facts: HostStatus, client: Client, bytes: Uint8Array): boolean {
+function answerWord({ facts, host }: Server, client: Client, bytes: Uint8Array): boolean {
   const word = matchFourLetterWord(bytes, 0);
   if (word === undefined) return false;
   const argument = bytes.slice(4, 4 + argumentBytesOf(word));
   facts.wordAnswered();
-  void client.sendText(answerFourLetterWord(word, facts, { callerAddress: endpointOf(client), argument }));
+  const identities = host.engine.inspect().connections.get(client.link.id)?.identities;
+  void client.sendText(answerFourLetterWord(word, facts, { callerAddress: endpointOf(client), identities, argument }));
   return true;
 }

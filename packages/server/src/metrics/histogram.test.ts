@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Histogram, classicBounds } from './histogram.ts';
 import { prefersProtobuf, prometheusProtobuf } from './protobuf-format.ts';
 import { prometheusText } from './text-format.ts';
+import { allNames } from '../status/shown-names.ts';
 import { fakeStatus } from '../status/testing/fake-status.ts';
 
 const name = 'corral_request_duration_seconds';
@@ -38,7 +39,7 @@ describe('/metrics', () => {
   reads.record(2, 2);
 
   it('has cumulative buckets, sum and count in its text', () => {
-    const lines = prometheusText(facts).split('\n');
+    const lines = prometheusText(facts, allNames).split('\n');
     expect(lines).toEqual(
       expect.arrayContaining([
         `# TYPE ${name} histogram`,
@@ -53,7 +54,7 @@ describe('/metrics', () => {
   });
 
   it('has the same families in protobuf, and native buckets as spans and deltas', () => {
-    const bytes = prometheusProtobuf(facts);
+    const bytes = prometheusProtobuf(facts, allNames);
     const families: string[] = [];
     for (let at = 0; at < bytes.length;) {
       let length = 0;
@@ -64,7 +65,9 @@ describe('/metrics', () => {
       families.push(bytes.toString('utf8', at + 2, at + 2 + bytes[at + 1]));
       at += length;
     }
-    expect(families).toEqual([...prometheusText(facts).matchAll(/^# TYPE (\S+)/gm)].map(([, family]) => family));
+    expect(families).toEqual(
+      [...prometheusText(facts, allNames).matchAll(/^# TYPE (\S+)/gm)].map(([, family]) => family),
+    );
     // Buckets -8, -7 and 8 hold 3, 1 and 2: spans (-8, 2) and (14, 1), deltas 3, -2, 1. Signed numbers are zigzag-coded.
     expect(bytes.toString('hex')).toContain('6204080f1002' + '6204081c1001' + '6806' + '6803' + '6802');
   });

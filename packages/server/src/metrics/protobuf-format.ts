@@ -1,7 +1,7 @@
 // The metrics in Prometheus's protobuf format, the only one that carries native histograms: a sequence of length-delimited
 // `io.prometheus.client.MetricFamily` messages. The numbers here are the field numbers of its metrics.proto.
 
-import type { MetricsSource } from './source.ts';
+import type { MetricsSource, Names } from './source.ts';
 import { classicBounds, nativeSchema, zeroThreshold } from './histogram.ts';
 import type { Histogram } from './histogram.ts';
 import { histogramSets } from './table.ts';
@@ -51,9 +51,9 @@ const metric = (labels: Sample['labels'], value: Bytes): Bytes =>
   message(4, ...labels.map(([name, label]) => message(1, text(1, name), text(2, label))), value);
 
 /** Encodes the response body of /metrics in the protobuf format. */
-export function prometheusProtobuf(source: MetricsSource): Buffer {
+export function prometheusProtobuf(source: MetricsSource, names: Names): Buffer {
   const families = new Map<string, Sample[]>();
-  for (const sample of scalarSamples(source)) {
+  for (const sample of scalarSamples(source, names)) {
     const known = families.get(sample.family);
     if (known === undefined) families.set(sample.family, [sample]);
     else known.push(sample);

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { fakeStatus } from '../status/testing/fake-status.ts';
 import { MetricSet, Metrics, Summary, Counter } from './registry.ts';
 import { monitorEntries, monitorLines, prometheusText } from './text-format.ts';
+import { allNames } from '../status/shown-names.ts';
 
 describe('a summary', () => {
   it('keeps count, sum, least and largest, all zero at first', () => {
@@ -87,14 +88,14 @@ describe('a reset', () => {
   };
 
   it('changes nothing that Prometheus reads', () => {
-    expect(prometheusText(statusWith(900, 'reset', 2, 'reset', 'reset', 7))).toBe(
-      prometheusText(statusWith(900, 2, 7)),
+    expect(prometheusText(statusWith(900, 'reset', 2, 'reset', 'reset', 7), allNames)).toBe(
+      prometheusText(statusWith(900, 2, 7), allNames),
     );
   });
 
   it('makes mntr show only what came after it', () => {
-    const lines = [...monitorLines(statusWith(900, 'reset', 2, 'reset', 7, 30))];
-    expect(lines).toEqual([...monitorLines(statusWith(7, 30))]);
+    const lines = [...monitorLines(statusWith(900, 'reset', 2, 'reset', 7, 30), allNames)];
+    expect(lines).toEqual([...monitorLines(statusWith(7, 30), allNames)]);
   });
 });
 
@@ -105,7 +106,7 @@ describe('the three renderings', () => {
   facts.metrics.counterSet('quota_exceeded_error_per_namespace').of('a"b\\\nc').add(1);
 
   it('show keyed metrics as Apache names them', () => {
-    const names = [...monitorEntries(facts)].map((entry) => entry.name);
+    const names = [...monitorEntries(facts, allNames)].map((entry) => entry.name);
     expect(names).toContain('p999_readlatency');
     expect(names).toContain('avg_shop_read_per_namespace');
     expect(names).toContain('shop_quota_count_limit_per_namespace');
@@ -114,12 +115,12 @@ describe('the three renderings', () => {
   });
 
   it('keep one line per metric in mntr whatever clients name their nodes', () => {
-    const lines = [...monitorLines(facts)].join('').split('\n');
+    const lines = [...monitorLines(facts, allNames)].join('').split('\n');
     expect(lines.every((line) => line === '' || /^zk_[^\t]+\t[^\t]+$/.test(line))).toBe(true);
   });
 
   it('are valid exposition text for Prometheus', () => {
-    const text = prometheusText(facts);
+    const text = prometheusText(facts, allNames);
     const sample = /^[a-z_0-9]+(\{([a-z]+="([^"\\\n]|\\\\|\\"|\\n)*",?)+\})? (NaN|-?\d+(\.\d+)?(e[+-]\d+)?)$/;
     for (const line of text.trimEnd().split('\n')) {
       expect(line.startsWith('# ') || sample.test(line), line).toBe(true);
@@ -134,7 +135,7 @@ describe('the three renderings', () => {
   it('print mntr in the form of samples when the Prometheus provider is named', () => {
     const prometheus = fakeStatus();
     const config = { ...prometheus.config, metricsProvider: 'org.example.PrometheusMetricsProvider' };
-    const lines = [...monitorLines({ ...prometheus, config })];
+    const lines = [...monitorLines({ ...prometheus, config }, allNames)];
     expect(lines).toContain('zk_znode_count\t5.0\n');
     expect(lines).toContain('zk_readlatency{quantile="0.5"}\tNaN\n');
   });

@@ -141,6 +141,17 @@ export class Summary {
     this.#min = Math.min(this.#min, now.#lowest);
     this.#max = Math.max(this.#max, now.#highest);
   }
+  /** A summary of the values of all parts. */
+  static of(parts: readonly Summary[]): Summary {
+    if (parts.length === 1) return parts[0];
+    const [all, expired] = [new Summary(), new Float64Array(bucketCount)];
+    for (const part of parts) {
+      all.addDifference(part, new Summary());
+      part.#earlier.at(-quantileWindow.steps)?.forEach((count, at) => (expired[at] += count));
+    }
+    all.#earlier.push(...Array.from({ length: quantileWindow.steps }, () => expired));
+    return all;
+  }
   mark(): void {
     const copy = new Summary();
     copy.addDifference(this, new Summary());

@@ -17,6 +17,14 @@ export interface QuotaUsage {
   readonly bytes: number;
 }
 
+/** The names of nodes that one caller may see. */
+export interface Names {
+  /** For a path of the present, or one that existed at `zxid`. */
+  readonly seesName: (path: string, zxid?: number) => boolean;
+  /** For a top-level node that may have been deleted since the server started. */
+  readonly seesNamespace: (name: string) => boolean;
+}
+
 export interface MetricsSource {
   readonly metrics: Metrics;
   /** The latest measurement of the data directories. */

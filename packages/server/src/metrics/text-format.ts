@@ -6,9 +6,10 @@ import { escapeControls } from '../util/escape.ts';
 import { gauges, roleGauges } from './table.ts';
 import type { GaugeSetName } from './table.ts';
 import * as table from './table.ts';
-import type { QuotaUsage, MetricsSource } from './source.ts';
+import type { MetricsSource, Names, QuotaUsage } from './source.ts';
 import { classicBounds } from './histogram.ts';
-import type { Summary } from './registry.ts';
+import { byShownKey, sumOf } from './namespaces.ts';
+import { Summary } from './registry.ts';
 import { processSamples } from './process-metrics.ts';
 
 /** One value of the monitor, in the form of ZooKeeper's default metrics provider. */
@@ -32,23 +33,31 @@ const whole = (name: string, value: number): MonitorEntry => ({ name, value, ave
 const decimalGauges: ReadonlySet<string> = new Set(['avg_latency', 'connection_drop_probability']);
 
 /** All values since the last reset, gauges first, in the order of the table. */
-export function* monitorEntries(source: MetricsSource): Generator<MonitorEntry> {
+export function* monitorEntries(source: MetricsSource, names: Names): Generator<MonitorEntry> {
   const { metrics } = source;
   for (const [name, value] of gaugeValues(source)) yield { name, value, average: decimalGauges.has(name) };
-  for (const [name, key, value] of gaugeSetValues(source)) yield whole(`${key}_${name}`, value);
+  for (const [name, key, value] of gaugeSetValues(source, names)) yield whole(`${key}_${name}`, value);
   for (const [name, counter] of metrics.counters) yield whole(name, counter.sinceMark);
   for (const [name, set] of metrics.counterSets) {
-    for (const [key, counter] of set.entries()) yield whole(`${key}_${name}`, counter.sinceMark);
+    for (const [key, parts] of byShownKey(name, set.entries(), names))
+      yield whole(
+        `${key}_${name}`,
+        sumOf(parts, ({ sinceMark }) => sinceMark),
+      );
   }
   for (const [name, summary] of metrics.summaries) yield* summaryEntries(name, summary.sinceMark);
   for (const [name, set] of metrics.summarySets) {
-    for (const [key, summary] of set.entries()) yield* summaryEntries(`${key}_${name}`, summary.sinceMark);
+    for (const [key, parts] of byShownKey(name, set.entries(), names))
+      yield* summaryEntries(`${key}_${name}`, sinceMarkOf(parts));
   }
   for (const [name, summary] of metrics.advancedSummaries) yield* advancedEntries(name, summary.sinceMark);
   for (const [name, set] of metrics.advancedSummarySets) {
-    for (const [key, summary] of set.entries()) yield* advancedEntries(`${key}_${name}`, summary.sinceMark);
+    for (const [key, parts] of byShownKey(name, set.entries(), names))
+      yield* advancedEntries(`${key}_${name}`, sinceMarkOf(parts));
   }
 }
+
+const sinceMarkOf = (parts: readonly Summary[]): Summary => Summary.of(parts.map(({ sinceMark }) => sinceMark));
 
 function* gaugeValues(source: MetricsSource): Generator<[string, number]> {
   const values = source.gauges();
@@ -75,15 +84,20 @@ function* gaugeValues(source: MetricsSource): Generator<[string, number]> {
   }
 }
 
-/** Metrics need no login, so they reveal only the first name of a path. */
-function* gaugeSetValues(source: MetricsSource): Generator<[name: string, namespace: string, value: number]> {
-  const quotas = source.quotas();
+/** Metrics need no login, so they reveal at most the first name of a path. */
+function* gaugeSetValues(
+  source: MetricsSource,
+  names: Names,
+): Generator<[name: string, namespace: string, value: number]> {
+  const quotas = source.quotas().map((quota) => [quota.namespace, quota] as const);
   for (const [name, valueOf] of Object.entries(quotaValues)) {
-    for (const quota of quotas) yield [name, quota.namespace, valueOf(quota)];
+    for (const [key, parts] of byShownKey(name, quotas, names)) yield [name, key, sumOf(parts, valueOf)];
   }
   const grown = source.treeWarning?.grown();
-  if (grown !== undefined && grown.path !== '/')
-    yield ['tree_growth_per_namespace', grown.path.split('/')[1], grown.bytes];
+  if (grown === undefined || grown.path === '/') return;
+  const namespace = grown.path.split('/')[1];
+  // Alerts and the doctor print this key as a path, so `other` would mislead.
+  if (names.seesNamespace(namespace)) yield ['tree_growth_per_namespace', namespace, grown.bytes];
 }
 
 function* summaryEntries(name: string, summary: Summary): Generator<MonitorEntry> {
@@ -109,16 +123,17 @@ export function javaAverage(value: number): string {
 }
 
 /** The lines of mntr. */
-export function* monitorLines(source: MetricsSource): Generator<string> {
+export function* monitorLines(source: MetricsSource, names: Names): Generator<string> {
   yield `zk_version\t${source.version}\n`;
   yield `zk_server_state\t${source.mode()}\n`;
   const ensemble = source.ensemble();
   if (ensemble !== undefined) yield `zk_peer_state\t${ensemble.state} - ${ensemble.phase}\n`;
   if (isPrometheusProvider(source.config.metricsProvider)) {
-    for (const sample of samples(source)) yield `zk_${sample.name}${labelText(sample)}\t${javaDouble(sample.value)}\n`;
+    for (const sample of samples(source, names))
+      yield `zk_${sample.name}${labelText(sample)}\t${javaDouble(sample.value)}\n`;
     return;
   }
-  for (const { name, value, average } of monitorEntries(source)) {
+  for (const { name, value, average } of monitorEntries(source, names)) {
     yield `zk_${escapeControls(name)}\t${average ? javaAverage(value) : value}\n`;
   }
 }
@@ -158,21 +173,29 @@ function sampleOf(name: string, type: 'gauge' | 'counter', value: number, key?: 
   return { family: name, name, type, help: helpOf(name), labels: key === undefined ? [] : [['key', key]], value };
 }
 
-function* samples(source: MetricsSource): Generator<Sample> {
+function* samples(source: MetricsSource, names: Names): Generator<Sample> {
   const { metrics } = source;
   for (const [name, value] of gaugeValues(source)) yield sampleOf(name, 'gauge', value);
-  for (const [name, key, value] of gaugeSetValues(source)) yield sampleOf(name, 'gauge', value, key);
+  for (const [name, key, value] of gaugeSetValues(source, names)) yield sampleOf(name, 'gauge', value, key);
   for (const [name, counter] of metrics.counters) yield sampleOf(name, 'counter', counter.value);
   for (const [name, set] of metrics.counterSets) {
-    for (const [key, counter] of set.entries()) yield sampleOf(name, 'counter', counter.value, key);
+    for (const [key, parts] of byShownKey(name, set.entries(), names))
+      yield sampleOf(
+        name,
+        'counter',
+        sumOf(parts, ({ value }) => value),
+        key,
+      );
   }
   for (const [name, summary] of metrics.summaries) yield* summarySamples(name, summary, [0.5]);
   for (const [name, set] of metrics.summarySets) {
-    for (const [key, summary] of set.entries()) yield* summarySamples(name, summary, [0.5], key);
+    for (const [key, parts] of byShownKey(name, set.entries(), names))
+      yield* summarySamples(name, Summary.of(parts), [0.5], key);
   }
   for (const [name, summary] of metrics.advancedSummaries) yield* summarySamples(name, summary, [0.5, 0.9, 0.99]);
   for (const [name, set] of metrics.advancedSummarySets) {
-    for (const [key, summary] of set.entries()) yield* summarySamples(name, summary, [0.5, 0.9, 0.99], key);
+    for (const [key, parts] of byShownKey(name, set.entries(), names))
+      yield* summarySamples(name, Summary.of(parts), [0.5, 0.9, 0.99], key);
   }
 }
 
@@ -196,10 +219,10 @@ function labelText(sample: Sample): string {
 export const prometheusContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** The text of /metrics. */
-export function prometheusText(source: MetricsSource): string {
+export function prometheusText(source: MetricsSource, names: Names): string {
   const lines: string[] = [];
   let family = '';
-  for (const sample of [...scalarSamples(source), ...histogramSamples(source)]) {
+  for (const sample of [...scalarSamples(source, names), ...histogramSamples(source)]) {
     if (sample.family !== family) {
       family = sample.family;
       lines.push(`# HELP ${family} ${sample.help}`, `# TYPE ${family} ${sample.type}`);
@@ -210,8 +233,8 @@ export function prometheusText(source: MetricsSource): string {
 }
 
 /** All samples of /metrics except the histograms. */
-export const scalarSamples = (source: MetricsSource): Sample[] => [
-  ...samples(source),
+export const scalarSamples = (source: MetricsSource, names: Names): Sample[] => [
+  ...samples(source, names),
   ...(source.config.metricsExportProcess ? aboutProcess(source) : []),
 ];
 

@@ -46,6 +46,7 @@ import { SessionReports } from '../sessions/reports.ts';
 import { handOver } from './hand-over.ts';
 import { SelfChecks } from './self-check.ts';
 import { servingOf } from './serving.ts';
+import { namesOf } from './shown-names.ts';
 import { shedConnections } from './shed.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
@@ -88,12 +89,14 @@ export class HostStatus implements ServerStatus {
   readonly guesses = new LoginThrottle();
   readonly decidedLog: ServerStatus['decidedLog'] = (...query) => readCommittedLog(this.#host, this, ...query);
   readonly backupFetched = (backup: string, zxid: number): void => this.disk.backups.fetched(backup, zxid);
+  readonly namesOf: ServerStatus['namesOf'] = (identities) => namesOf(this.#host, identities, this.#firstZxid);
   readonly #audit: AuditLog | undefined;
   readonly #host: EngineHost;
   readonly #listener: ClientListener;
   #state: 'starting' | 'serving' | 'stopping' = 'starting';
   readonly #sequences = new SequenceUsage();
   #servingSince = 0;
+  #firstZxid = 0;
   #traceMask = 306n;
   #words = 0;
   readonly selfCheck: NonNullable<ServerStatus['selfCheck']>;
@@ -138,6 +141,7 @@ export class HostStatus implements ServerStatus {
   startedServing(): void {
     this.#state = 'serving';
     this.#servingSince = performance.now();
+    this.#firstZxid = this.#view.tree.lastZxid + 1;
   }
 
   stoppedServing(): void {

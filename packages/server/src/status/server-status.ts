@@ -1,7 +1,7 @@
 // The view of a running server for four-letter words, the AdminServer and the API. Expensive values are functions,
 // computed on demand.
 
-import type { Decision, Obstacle } from '@corral/core';
+import type { Decision, Identity, Obstacle } from '@corral/core';
 import type { EnsembleConfig, SelfCheck } from '@corral/protocol';
 import type { Security } from '../security/security.ts';
 import type { Gap } from '../history/continuity.ts';
@@ -12,7 +12,7 @@ import type { SessionReports } from '../sessions/reports.ts';
 import type { SessionLabels } from '../sessions/labels.ts';
 import type { LoginThrottle } from '../security/login-throttle.ts';
 import type { VoteRecovery } from './vote-recovery.ts';
-import type { MetricsSource } from '../metrics/source.ts';
+import type { MetricsSource, Names } from '../metrics/source.ts';
 
 /** One client connection. Times are milliseconds, clock times milliseconds since 1970. */
 export interface ConnectionStatus {
@@ -199,6 +199,8 @@ export interface ServerStatus extends MetricsSource {
   connections(): Iterable<ConnectionStatus>;
   sessionBuckets(): readonly SessionBucket[];
   connectionBuckets(): readonly ConnectionBucket[];
+  /** The names that a client with these identities may list. The lists of paths below hold all. */
+  namesOf(identities: readonly Identity[]): Names;
   ephemeralsBySession(): Iterable<readonly [bigint, Iterable<string>]>;
   watchCounts(): WatchCounts;
   watchesByPath(): Iterable<readonly [string, Iterable<bigint>]>;

@@ -7,6 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { Metrics } from '../metrics/registry.ts';
 import { requestLatency } from '../metrics/replica-metrics.ts';
 import { prometheusText } from '../metrics/text-format.ts';
+import { allNames } from '../status/shown-names.ts';
 import { fakeStatus } from '../status/testing/fake-status.ts';
 import { LiveSettings } from '../config/live.ts';
 import { loadSettings } from '../embedded.ts';
@@ -65,7 +66,7 @@ it('quantiles forget values after ten minutes, and the count does not', async ()
   const latency = facts.metrics.advanced('updatelatency');
   const p99After = (minutes: number): string => {
     vi.advanceTimersByTime(minutes * 60_000);
-    return /^updatelatency\{quantile="0.99"\} (.*)/m.exec(prometheusText(facts))![1];
+    return /^updatelatency\{quantile="0.99"\} (.*)/m.exec(prometheusText(facts, allNames))![1];
   };
   latency.record(2, 5000);
   expect(p99After(9)).toBe('2');

@@ -8,6 +8,7 @@ import { formatZxid, limits } from '@corral/protocol';
 import { aclEntryJson, statJson } from '@corral/server/console';
 import type { Feed, HistoryAccess, RemoteCluster, TreeAccess, Unheard } from '@corral/server/console';
 import { observed } from '@corral/server/history';
+import type { Archive } from '@corral/server/history';
 import { queryTimeoutMs } from '../../connection/servers.ts';
 import { fileProblem } from '../../lib/exit-codes.ts';
 import { SourceFailed } from '../backup/source.ts';
@@ -19,6 +20,7 @@ import { Link } from './link.ts';
 import type { LinkOptions } from './link.ts';
 import { Monitor } from './monitor.ts';
 import { NodeFeed } from './node-feed.ts';
+import { ownPolicy } from './own-policy.ts';
 import { Requests, isProblem, kindOf } from './requests.ts';
 import { Searches } from './search.ts';
 import { spaceOf } from './space.ts';
@@ -36,6 +38,11 @@ interface ClusterOptions
 
 /** The console may share a machine with a server. */
 const replayBytesMax = 256 << 20;
+
+/** With --data-dir, the user has asked for what the files hold. */
+const showsAll: Pick<HistoryAccess, 'policy'> = {
+  policy: () => Promise.resolve({ seesName: () => true, mayRead: () => true }),
+};
 
 export class Cluster implements RemoteCluster {
   readonly name: string;
@@ -132,17 +139,17 @@ export class Cluster implements RemoteCluster {
     const { link } = this;
     const live = (bytesMax: number) => writerTree(this.#requests, '', bytesMax, signal);
     let files: Files;
+    let archive: Archive;
     return {
       archive: async () => {
         files = await this.#openHistory();
         const memoryMax = Math.min(files.archive.memoryMax, replayBytesMax);
-        return observed({ ...files.archive, memoryMax }, () => signal.throwIfAborted());
+        return (archive = observed({ ...files.archive, memoryMax }, () => signal.throwIfAborted()));
       },
       labels: () => files.labels,
       unheard: () => files.unheard,
       problemOf: (error) => (error instanceof SourceFailed ? new ProblemError('Unavailable', error.message) : error),
-      // The operator can read these files anyway, and a member gives them only to one from whom they hide nothing.
-      policy: () => Promise.resolve({ seesName: () => true, mayRead: () => true }),
+      ...(this.#history === undefined ? ownPolicy(link, () => archive) : showsAll),
       live,
       async checkEnsemble(plan, archive) {
         const task = { client: await link.client(), call: {} };

@@ -27,7 +27,7 @@ export function registerConsole(program: Command, context: Context): void {
     )
     .option(
       '--data-dir <dir>',
-      "a member's dataDir or a copy of it, for history and restore (default: ask the members)",
+      "a member's dataDir or a copy of it, for a history without ACL checks (default: ask the members)",
     )
     .option('--data-log-dir <dir>', 'its dataLogDir, if that is separate')
     .action(async (flags: ConsoleFlags) => {

@@ -1,9 +1,10 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { hexOf, objectsIn } from '@corral/server/cluster';
+import { hexOf, isHiddenName, objectsIn } from '@corral/server/cluster';
 import type { Answer } from '@corral/server/cluster';
 import { escapeControls } from '@corral/server/text';
 import type { Context } from '../../lib/context.ts';
+import { warn } from '../../lib/user-input.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { askWord, reportAnswers } from '../../admin-client/four-letter.ts';
 import type { WordAnswer } from '../../admin-client/four-letter.ts';
@@ -15,6 +16,8 @@ interface Row {
   readonly path: string;
   readonly sessions: readonly string[];
 }
+
+const hiddenAdvice = "to see them, run this as the server's user on its machine, or add wchp to 4lw.commands.whitelist";
 
 export function registerWatchers(program: Command, context: Context): void {
   const command = program
@@ -33,6 +36,8 @@ export function registerWatchers(program: Command, context: Context): void {
       const rows = results.answers
         .flatMap(rowsOf)
         .toSorted((a, b) => b.sessions.length - a.sessions.length || (a.path < b.path ? -1 : 1));
+      const hidden = rows.filter(({ path }) => isHiddenName(path)).length;
+      if (hidden > 0) warn(context, `the names of ${hidden} of ${rows.length} paths are hidden; ${hiddenAdvice}`);
       const text = () => lines(rows.map(({ path, sessions }) => `${escapeControls(path)}  ${sessions.join(' ')}`));
       await reportAnswers(results, { value: rows, rows, text }, globals, context);
     });

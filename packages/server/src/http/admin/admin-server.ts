@@ -6,6 +6,9 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
+import { namesWithoutLogin } from './caller-names.ts';
+import { callerOf } from './command-callers.ts';
+import type { Caller } from './command-callers.ts';
 import { commands } from './commands.ts';
 import { serveHttps } from '../common/https.ts';
 import type { HttpsOptions } from '../common/https.ts';
@@ -141,7 +144,7 @@ export async function buildAdminApp(facts: ServerStatus, options: AdminOptions =
     url: `${base}/:name`,
     handler: (request, reply) => serveCommand(facts, options, limiter, request, reply),
   });
-  serveMetrics(app, facts);
+  serveMetrics(app, facts, (request) => callerOf(request, facts.config));
   // HAProxy checks with OPTIONS by default, so that method must report the state too.
   app.route({ method: ['GET', 'OPTIONS'], url: '/livez', handler: serveLiveness });
   for (const url of readinessPaths)
@@ -171,16 +174,19 @@ export async function buildAdminApp(facts: ServerStatus, options: AdminOptions =
 export async function buildMetricsApp(facts: ServerStatus, options: AdminOptions = {}): Promise<FastifyInstance> {
   // Prometheus may scrape the metrics port under any service name.
   const app = await buildApp(options, facts.config.adminCommandUrl);
-  serveMetrics(app, facts);
+  // This port trusts other authorities than the client port, so a certificate is no identity here.
+  serveMetrics(app, facts, (request) => ({ ...callerOf(request, facts.config), subject: undefined }));
   return app;
 }
 
-function serveMetrics(app: FastifyInstance, facts: ServerStatus): void {
+function serveMetrics(app: FastifyInstance, facts: ServerStatus, identify: (request: FastifyRequest) => Caller): void {
   for (const path of metricsPaths)
-    app.get(path, ({ headers }, reply) => {
+    app.get(path, (request, reply) => {
+      const names = namesWithoutLogin(facts, identify(request), 'mntr');
       void reply.header('vary', 'accept');
-      if (prefersProtobuf(headers.accept)) return reply.type(protobufContentType).send(prometheusProtobuf(facts));
-      return reply.type(prometheusContentType).send(prometheusText(facts));
+      if (prefersProtobuf(request.headers.accept))
+        return reply.type(protobufContentType).send(prometheusProtobuf(facts, names));
+      return reply.type(prometheusContentType).send(prometheusText(facts, names));
     });
 }
 

@@ -7,9 +7,9 @@ import * as ensemble from './ensemble-commands.ts';
 import { environment, systemProperties } from '../../status/environment.ts';
 import type { ConnectionStatus, ServerStatus } from '../../status/server-status.ts';
 import { versionDirectory } from '../../four-letter/format.ts';
-import { LongMap, repeating } from './json.ts';
+import type { Caller } from './command-callers.ts';
 import type { Answer, Call } from './json.ts';
-import { monitorEntries } from '../../metrics/text-format.ts';
+import { dump, monitor, signed, watches, watchesByPath } from './naming-commands.ts';
 import * as session from './session-commands.ts';
 import * as settings from './settings-commands.ts';
 import type { PrivilegedName } from './snapshot-commands.ts';
@@ -34,6 +34,7 @@ export interface Command<Name extends CommandName = CommandName> {
     facts: ServerStatus,
     query: Call['query'],
     describe: Call['describe'],
+    caller: Caller,
   ) => Answer<Name> | Promise<Answer<Name>>;
 }
 
@@ -305,22 +306,6 @@ function directories(facts: ServerStatus): Answer<'dirs'> {
   return { datadir_size: bytes.dataDir, logdir_size: bytes.dataLogDir };
 }
 
-/** A session id as Java prints it: a signed long, which is negative for server ids from 128 on. */
-const signed = (session: bigint): bigint => BigInt.asIntN(64, session);
-
-const quoted = (text: string): string => JSON.stringify(text);
-const quotedNumber = (value: number): string => `"${value}"`;
-const sessionNumber = (session: bigint): string => signed(session).toString();
-const sessionKey = (session: bigint): string => `"${signed(session)}"`;
-
-function dump(facts: ServerStatus): Answer<'dump'> {
-  const expiries = facts.sessionBuckets().map((bucket) => [bucket.expiresAt, bucket.sessions] as const);
-  return {
-    expiry_time_to_session_ids: LongMap.of(expiries, quotedNumber, sessionNumber),
-    session_id_to_ephemeral_paths: LongMap.of(facts.ephemeralsBySession(), sessionKey, quoted),
-  };
-}
-
 function hash(facts: ServerStatus): Answer<'hash'> {
   return {
     digests: facts.digests().map(({ zxid, digest, version }) => ({ zxid, digest, digest_version: version })),
@@ -333,14 +318,6 @@ function lastSnapshot(facts: ServerStatus): Answer<'last_snapshot'> {
     zxid: zxidHex(snapshot?.zxid ?? -1),
     timestamp: snapshot === undefined ? -1 : Math.floor(snapshot.takenAt / 1000),
   };
-}
-
-function monitor(facts: ServerStatus): Answer<'monitor'> {
-  const fields: Record<string, string | number> = { version: facts.version, server_state: facts.mode() };
-  const member = facts.ensemble();
-  if (member !== undefined) fields['peer_state'] = `${member.state} - ${member.phase}`;
-  for (const { name, value } of monitorEntries(facts)) fields[name] = value;
-  return fields;
 }
 
 function serverStats(facts: ServerStatus): AdminAnswers['server_stats'] {
@@ -389,12 +366,4 @@ function setTraceMask(facts: ServerStatus, query: Readonly<Record<string, string
 function watchSummary(facts: ServerStatus): Answer<'watch_summary'> {
   const { connections, paths, watches: total } = facts.watchCounts();
   return { num_connections: connections, num_paths: paths, num_total_watches: total };
-}
-
-function watches(facts: ServerStatus): Answer<'watches'> {
-  return { session_id_to_watched_paths: LongMap.of(facts.watchesBySession(), sessionKey, quoted) };
-}
-
-function watchesByPath(facts: ServerStatus): Answer<'watches_by_path'> {
-  return { path_to_session_ids: LongMap.of(facts.watchesByPath(), quoted, repeating(sessionNumber)) };
 }

@@ -6,6 +6,7 @@ import * as commands from './ensemble-commands.ts';
 import type { EnsembleStatus, ServerStatus } from '../../status/server-status.ts';
 import * as text from '../../four-letter/format.ts';
 import { monitorLines } from '../../metrics/text-format.ts';
+import { allNames } from '../../status/shown-names.ts';
 import { fakeStatus } from '../../status/testing/fake-status.ts';
 
 const config = parseEnsembleConfig(
@@ -132,12 +133,12 @@ describe('words of a member', () => {
   });
 
   it('dump shows expiry times only on the leader', () => {
-    expect([...text.dump(leading)].join('')).toContain('Session Sets (2)/(2):');
-    expect([...text.dump(following)].join('')).toContain('Global Sessions(2):\n0x100001b484f0003\n');
+    expect([...text.dump(leading, allNames)].join('')).toContain('Session Sets (2)/(2):');
+    expect([...text.dump(following, allNames)].join('')).toContain('Global Sessions(2):\n0x100001b484f0003\n');
   });
 
   it('mntr names state and phase', () => {
-    expect([...monitorLines(following)].slice(1, 3)).toEqual([
+    expect([...monitorLines(following, allNames)].slice(1, 3)).toEqual([
       'zk_server_state\tfollower\n',
       'zk_peer_state\tfollowing - broadcast\n',
     ]);

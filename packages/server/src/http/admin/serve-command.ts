@@ -116,7 +116,7 @@ async function runCommand(
   const denied = isGuarded ? checkIdentity(facts, caller) : undefined;
   let event = auditEventOf(command.name, caller, denied);
   const describe = (detail: string): void => void (event = { ...event, detail });
-  const fields: Fields = denied === undefined ? await command.run(facts, query, describe) : {};
+  const fields: Fields = denied === undefined ? await command.run(facts, query, describe, caller) : {};
   if (isGuarded || command.guard === 'changes')
     audit?.(fields['error'] === undefined ? event : { ...event, code: errorCodes.BadArguments });
   return denied ?? { kind: 'fields', fields };

@@ -4,14 +4,15 @@ import { pathProblem } from '@corral/protocol';
 import { readZxid } from '../../history/moment.ts';
 import { endRefusals, sessionIdOf } from '../../sessions/reports.ts';
 import type { ServerStatus } from '../../status/server-status.ts';
+import { namesWithLogin } from './caller-names.ts';
+import type { Caller } from './command-callers.ts';
 import type { Answer, Call } from './json.ts';
 
 const badId = { error: 'id: expected a session id such as 0x100000a2b3c0001' };
 
-export function view({ sessions }: ServerStatus, query: Call['query']): Answer<'session'> {
+export function view(facts: ServerStatus, query: Call['query'], _: unknown, caller: Caller): Answer<'session'> {
   const id = sessionIdOf(query['id'] ?? '');
-  // The caller may also run `dump`, which lists the paths of all ephemeral nodes.
-  return id === undefined ? badId : { view: sessions.view(id, { seesName: () => true }) };
+  return id === undefined ? badId : { view: facts.sessions.view(id, namesWithLogin(facts, caller)) };
 }
 
 export async function end(

@@ -3,6 +3,7 @@
 import { LiveSettings } from '../../config/live.ts';
 import { loadConfig } from '../../config/load.ts';
 import type { ConnectionStatus, ServerStatus } from '../server-status.ts';
+import { allNames } from '../shown-names.ts';
 import { LoginThrottle } from '../../security/login-throttle.ts';
 import { Growth } from '../../load/growth.ts';
 import { gauges } from '../../metrics/table.ts';
@@ -72,6 +73,7 @@ export function fakeStatus(argv: readonly string[] = [], changes: Partial<Server
     connectionBuckets: () => [
       { expiresAt: 1795378000000, connections: [{ address: connection.address, sessionId: fakeSession }] },
     ],
+    namesOf: () => allNames,
     ephemeralsBySession: () => [[fakeSession, ['/v47/e']]],
     watchCounts: () => ({ connections: 1, paths: 1, watches: 1 }),
     watchesByPath: () => [['/v47', [fakeSession]]],

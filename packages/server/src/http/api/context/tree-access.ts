@@ -6,6 +6,7 @@ import type { Stat as WireStat } from '@corral/protocol';
 import type { Archive } from '../../../history/archive.ts';
 import type { NodeState } from '../../../history/nodes.ts';
 import type { PastTree } from '../../../history/past-tree.ts';
+import type { Scope } from '../../../history/scope.ts';
 import type { LiveTree } from '../../../history/writer/live-tree.ts';
 import type { Plan } from '../../../history/writer/plan.ts';
 import type { ClientLabels } from '../../../storage/label-index.ts';
@@ -39,7 +40,7 @@ export interface TreeAccess extends Pick<Session, 'call' | 'send'> {
 
 /** A caller's access to a replayed tree. */
 export interface PastPolicy {
-  readonly seesName: (path: string, when?: PastTree | number) => boolean;
+  readonly seesName: (path: string, past: PastTree) => boolean;
   mayRead(path: string, past: PastTree, revision?: NodeState): boolean;
 }
 
@@ -47,8 +48,11 @@ export interface PastPolicy {
 export interface HistoryAccess extends Pick<TreeAccess, 'live'> {
   archive(): Promise<Archive>;
   labels(): ClientLabels;
-  /** For replays of the subtree `top` from a zxid on, by default from the start of the history. */
-  policy(top: string, after?: number): Promise<PastPolicy>;
+  /**
+   * For replays of the subtree `top` from a zxid on, by default from the start of the history. One that asks about
+   * revisions, or keeps only a part of the subtree, gives its `scope`.
+   */
+  policy(top: string, after?: number, scope?: Scope): Promise<PastPolicy>;
   /** True if `policy` hides the node, or with `isDeep` its children. */
   readonly isRestricted?: (path: string, isDeep: boolean) => boolean;
   /** The members that did not give their history, if `archive` has asked any. */

@@ -11,12 +11,7 @@ import { writesOf } from '../../../history/nodes.ts';
 import type { NodeTxn } from '../../../history/nodes.ts';
 import { ancestorsOf, leadsToRules, matches, selectionOf, subtreeScope } from '../../../history/scope.ts';
 import type { Scope } from '../../../history/scope.ts';
-
-/** The moment right after a write. `part` counts the writes of its transaction from 0. */
-export interface Instant {
-  readonly zxid: number;
-  readonly part: number;
-}
+import type { Instant } from '../../../status/live-access.ts';
 
 type Periods<T> = (Instant & { readonly value: T })[];
 

@@ -8,7 +8,7 @@ import type { Span } from '../../../storage/log-records.ts';
 import { Turns } from '../../../util/turns.ts';
 import type { Call } from '../context/call.ts';
 import { AclTimeline } from './acl-timeline.ts';
-import { LastAcls } from './last-acls.ts';
+import { LastAcls } from '../../../history/last-acls.ts';
 import { localArchiveOf } from './replays.ts';
 
 const cached = { callers: 8, timelines: 2 };

@@ -10,6 +10,7 @@ import { counterDoubt } from '../../../history/counters.ts';
 import { restoreGoal } from '../../../history/goals.ts';
 import type { Recovery } from '../../../history/recovery/recovery.ts';
 import { zxidAt } from '../../../history/replay.ts';
+import { subtreeScope } from '../../../history/scope.ts';
 import { inTurns, listText } from '../../../history/writer/goal.ts';
 import type { Goal } from '../../../history/writer/goal.ts';
 import { readLive } from '../../../history/writer/live-tree.ts';
@@ -43,7 +44,7 @@ export async function planRestore(archive: Archive, query: Query, call: TreeCall
       'BadRequest',
       '`at` cannot be combined with deletion, noDefault, since, include, exclude, overwrite, prefer or keepRecreated',
     );
-  const access = await call.past.policy(top);
+  const access = await call.past.policy(top, undefined, subtreeScope(top, recursive ? Infinity : 0));
   const goal = await restoreGoal(
     { ...archive, memoryMax },
     {

@@ -77,7 +77,7 @@ export async function revisionsPage(
   for (const after of startsBackward(archive, { after: oldest, upTo })) {
     const [newer, range] = [page, { after, upTo }];
     page = new Page(limit);
-    access = await call.past.policy(path, after);
+    access = await call.past.policy(path, after, scope);
     // The first range always completes, so that every request makes progress.
     const isLate = (): boolean => range.upTo < newest && performance.now() > deadline;
     const found = await unlessLate(archive, isLate, (timed) =>

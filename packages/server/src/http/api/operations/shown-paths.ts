@@ -1,7 +1,6 @@
 // Filters and shortens the paths in a response.
 
-/** Longest path shown. A longer one is truncated, and only the part shown is checked against the access rules. */
-export const pathLengthMax = 1024;
+import { pathLengthMax } from '../../../status/live-access.ts';
 
 /** Truncates a path for display: it can be a megabyte long, and a response lists a hundred. */
 export const shownPath = (path: string): string =>

@@ -19,6 +19,7 @@ import {
 import type { ClusterStatus, LiveFacts, MemberStatus, Report, Seen, ServerFacts } from '../../../cluster/index.ts';
 import { requestLatency } from '../../../metrics/replica-metrics.ts';
 import { monitorEntries } from '../../../metrics/text-format.ts';
+import { noNames } from '../../../status/shown-names.ts';
 import { vote } from '../../../status/vote-status.ts';
 import type { ApiParts } from '../context/call.ts';
 import { quorumJson, withKnownLag } from './unchecked.ts';
@@ -87,7 +88,7 @@ function ownName({ members }: ClusterStatus, sid: number | null): string {
 }
 
 function ownReport({ facts }: Parts): Report {
-  const metrics = Object.fromEntries([...monitorEntries(facts)].map(({ name, value }) => [name, value]));
+  const metrics = Object.fromEntries([...monitorEntries(facts, noNames)].map(({ name, value }) => [name, value]));
   const from = Date.now();
   return reportOf({ metrics, vote: vote(facts), asked: [from, Date.now()] });
 }

@@ -24,7 +24,7 @@ import { contentJson } from '../common/values.ts';
 import { recordsOf } from '../../../storage/log-records.ts';
 import type { Run, Span } from '../../../storage/log-records.ts';
 import { refusalFor } from '../web/callers.ts';
-import type { Instant } from './acl-timeline.ts';
+import type { Instant } from '../../../status/live-access.ts';
 import { localArchiveOf } from './replays.ts';
 import { PastAccess } from './past-access.ts';
 import { isWithin, shownPath } from './shown-paths.ts';

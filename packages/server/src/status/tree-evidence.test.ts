@@ -1,6 +1,6 @@
 import { openAcl } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { MemoryReplica } from '../../../../../core/src/testing/memory-replica.ts';
+import { MemoryReplica } from '../../../core/src/testing/memory-replica.ts';
 import { TreeEvidence } from './tree-evidence.ts';
 
 test.each([1, 2 ** 31 - 1, -(2 ** 31), -1])('an ACL at version %i proves nothing about earlier ones', (version) => {

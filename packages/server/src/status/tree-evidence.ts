@@ -4,8 +4,8 @@ import { RestoredState, accessPath } from '@corral/core';
 import type { EngineView, Identity } from '@corral/core';
 import { parentPath, perms, systemPaths } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
-import type { EngineHost } from '../../../host/host.ts';
-import { closedAcl, listsMax } from '../../../status/authorization.ts';
+import type { EngineHost } from '../host/host.ts';
+import { closedAcl, listsMax } from './authorization.ts';
 
 /** Valid for the transactions that were applied when it was created. */
 export class TreeEvidence {
