@@ -3,7 +3,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { expect, it } from 'vitest';
-import { movedPages } from '../../packages/site/src/build/redirects.ts';
 import { root } from '../harness/places.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -23,8 +22,8 @@ it('no title announces a page of leftovers', () => {
 
 it.each(['README.md', 'README.zh-CN.md'])('the index %s lists every page', (name) => {
   const index = read(`docs/${name}`).replaceAll('.zh-CN', '');
-  // The decisions have their own list, and the file of a moved page only links to its new place.
-  const current = pages.filter((page) => !/decisions\/\d/.test(page) && !movedPages.has(`docs/${page}`));
+  // The decisions have their own list.
+  const current = pages.filter((page) => !/decisions\/\d/.test(page));
   expect(current.filter((page) => !index.includes(`](${page})`))).toEqual([]);
 });
 

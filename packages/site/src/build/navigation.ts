@@ -6,7 +6,6 @@ import { join, sep } from 'node:path';
 import { say } from '../common/strings.ts';
 import type { Language } from '../common/strings.ts';
 import { englishOf, isFile, sourceIn, targetOf } from './places.ts';
-import { movedPages } from './redirects.ts';
 
 /** A navigation link. `source` is the path of the document's English version. */
 interface MenuEntry {
@@ -35,8 +34,7 @@ export function menuOf(root: string, language: Language): MenuGroup[] {
     const title = isTranslated ? /^# (.+)$/m.exec(read(source))?.[1] : undefined;
     return { source, title: (title ?? words).replaceAll('`', '') };
   };
-  // A moved page keeps a file if released programs print its path. The site has a redirect in its place.
-  const listed = new Set([index, ...movedPages.keys()]);
+  const listed = new Set([index]);
   const entriesIn = (text: string): MenuEntry[] =>
     [...text.matchAll(/\[([^\]]+)\]\(([^)]+)\)/g)].flatMap(([, words, link]) => {
       const source = englishOf(targetOf(root, index, link)?.source ?? '');

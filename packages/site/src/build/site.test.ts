@@ -10,8 +10,7 @@ import type { Section } from '../common/search.ts';
 import { languages } from '../common/strings.ts';
 import type { Language } from '../common/strings.ts';
 import { obstacleOf } from './examples.ts';
-import { pageOf } from './places.ts';
-import { movedPages } from './redirects.ts';
+
 import { makeSite, writeSite } from './site.ts';
 import { topics } from './topics.ts';
 
@@ -114,16 +113,6 @@ describe('the site of this repository', () => {
   const site = makeSite(root, scripts);
   const sectionsIn = (language: Language): Section[] =>
     JSON.parse(/\[\{.*\}\]/s.exec(String(site.get(`assets/search.${language}.js`)))![0]) as Section[];
-
-  it.each(languages)('has a page or a redirect for every page of earlier releases, in %s', (language) => {
-    const released = readFileSync(join(root, 'packages/site/test-data/released-pages.txt'), 'utf8').match(/\S+/g)!;
-    expect([...released, ...movedPages.keys()].filter((source) => !site.has(pageOf(source, language)))).toEqual([]);
-  });
-
-  it('redirects a moved page to its present place', () => {
-    expect(site.get('docs/guide/lock.html')).toContain("location.replace('develop/lock.html'");
-    expect(site.get('docs/decisions/index.html')).toContain("location.replace('../internals/decisions/index.html'");
-  });
 
   const finders = { en: searchIn(sectionsIn('en')), 'zh-CN': searchIn(sectionsIn('zh-CN')) };
 

@@ -15,7 +15,6 @@ import type { Files } from './links.ts';
 import { renderMarkdown } from './markdown.ts';
 import { entriesOf, menuOf } from './navigation.ts';
 import { englishOf, exists, isFile, isImage, languageOf, pageOf, sourceIn, targetOf, urlBetween } from './places.ts';
-import { addRedirects } from './redirects.ts';
 import { dataScript } from './scripts.ts';
 import { topics } from './topics.ts';
 
@@ -42,7 +41,6 @@ export function makeSite(root: string, scripts: Files): Files {
     for (const page of pages) files.set(pageOf(page.source, language), layOut(page, menu));
     files.set(...dataScript(`search.${language}`, pages.flatMap(sectionsOf)));
   }
-  addRedirects(files);
   const dead = deadLinks(files);
   if (dead.length > 0) throw new SiteError(`dead links; correct them in the documents:\n  ${dead.join('\n  ')}`);
   return files;

@@ -20,7 +20,6 @@ const table = {
   otherLanguage: ['中文', 'English'],
   theme: ['Switch between light and dark', '切换浅色和深色'],
   englishOnly: ['This page is in English only.', '本页只有英文版。'],
-  moved: ['This page has moved.', '页面已迁移。'],
   explorer: ['Consensus explorer', '共识探索器'],
   explorerShort: ['Explorer', '探索器'],
   explorerPitch: [
