@@ -1,7 +1,7 @@
 // Output streams and exit codes of command lines, against an in-process server.
 
-import { execFileSync, spawnSync } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { Player } from '@corral/sim';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -62,24 +62,6 @@ describe('corral', () => {
     expect(context(['ls'], { CORRAL_CONFIG: '' })).toMatchObject({ status: 0, stdout: '' });
     const refusal = { status: 2, stderr: expect.stringContaining('CORRAL_CONFIG is empty') };
     expect(context(['add', 'other', 'localhost:2'], { CORRAL_CONFIG: '' })).toMatchObject(refusal);
-  });
-
-  it.each([
-    ['XDG_CONFIG_HOME', 'corral'],
-    ['HOME', '.config/corral'],
-  ])('opens the contexts that 0.3.0 saved under an empty %s', (name, directory) => {
-    const cwd = tempDir();
-    const saved = { format: 1, contexts: { earlier: { server: 'localhost:1' } } };
-    mkdirSync(join(cwd, directory), { recursive: true });
-    writeFileSync(join(cwd, directory, 'contexts.json'), JSON.stringify(saved));
-    const listWith = (value: string) =>
-      execFileSync(process.execPath, [bin, 'context', 'ls'], {
-        cwd,
-        env: { HOME: tempDir(), [name]: value },
-        encoding: 'utf8',
-      });
-    expect(listWith('')).toContain('earlier');
-    expect(listWith(tempDir())).not.toContain('earlier');
   });
 
   it.each(['constructor', 'toString', '__proto__'])(

@@ -1,10 +1,10 @@
 // Where an embedded server keeps its data, and who can read it.
 
-import { chmodSync, cpSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { startServer } from '@corral/server';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { tempDir } from '../../harness/fixtures.ts';
 
 /** Starts a server, creates a node, and returns the names of all nodes. */
@@ -22,22 +22,14 @@ async function add(name: string, dir: string): Promise<string[]> {
 it.each([
   ['a relative path', (dir: string) => [`.${dir}/a`, join(dir, 'a')]],
   ['a backslash', (dir: string) => [join(dir, 'a\\temp'), join(dir, 'a\temp')]],
-])('data that an earlier release misplaced because of %s is used until it is moved', async (_, pathsIn) => {
+])('%s is taken literally, although a similar directory has data', async (_, pathsIn) => {
   const [dir, before] = [tempDir(), process.cwd()];
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   process.chdir(dir);
-  onTestFinished(() => (warn.mockRestore(), process.chdir(before)));
-  const [given, earlier] = pathsIn(dir);
-  await add('old', earlier);
-  expect(await add('new', given)).toEqual(['new', 'old']);
-  expect([existsSync(given), warn.mock.lastCall?.[0]]).toEqual([
-    false,
-    expect.stringContaining('has data and is used'),
-  ]);
-  cpSync(earlier, given, { recursive: true });
-  await expect(add('both', given)).rejects.toThrow('Both have data');
-  rmSync(earlier, { recursive: true });
-  expect(await add('moved', given)).toEqual(['moved', 'new', 'old']);
+  onTestFinished(() => process.chdir(before));
+  const [given, similar] = pathsIn(dir);
+  await add('other', similar);
+  expect(await add('own', given)).toEqual(['own']);
+  expect(await add('more', similar)).toEqual(['more', 'other']);
 });
 
 const modeOf = (...path: string[]): string => (statSync(join(...path)).mode & 0o777).toString(8);

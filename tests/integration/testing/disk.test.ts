@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startEnsemble, startServer } from '../../../packages/testing/src/index.ts';
 import { tempDir } from '../../harness/scoped.ts';
 
@@ -72,19 +72,6 @@ describe('a server with files', () => {
     await server.kill();
     await server.restart({ wipe: true });
     expect(server.dump()).toEqual({});
-  });
-
-  it('does not wipe the directory that an earlier release took its path for', async () => {
-    const dir = tempDir();
-    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    await (await startServer({ storage: join(dir, 'a\temp') })).close();
-    await using server = await startServer({ storage: join(dir, 'a\\temp') });
-    await using zk = await server.connect();
-    await zk.create('/a');
-    await expect(server.restart({ wipe: true })).rejects.toThrow('pass that absolute path');
-    await server.start();
-    expect(Object.keys(server.dump())).toEqual(['/a']);
   });
 
   it('rejects features that need in-memory storage', async () => {

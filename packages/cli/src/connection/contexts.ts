@@ -1,6 +1,5 @@
 // The file of saved connections. It holds references to secrets rather than secrets, but still has mode 0600.
 
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -39,17 +38,11 @@ export function home(): string {
   }
 }
 
-const fileIn = (configHome: string): string => join(configHome, 'corral', 'contexts.json');
-
 export function contextsFile({ env }: Pick<Context, 'env'>): string {
-  const { CORRAL_CONFIG: named, XDG_CONFIG_HOME: configHome, HOME: userHome } = env;
+  const { CORRAL_CONFIG: named, XDG_CONFIG_HOME: configHome } = env;
   // An empty name opens no file, so a script can keep the default context away with it.
   if (named !== undefined) return named;
-  if (configHome) return fileIn(configHome);
-  // Up to 0.3.0, an empty variable meant the working directory. Contexts that were saved there must still open.
-  if (configHome === '' && existsSync(fileIn('.'))) return fileIn('.');
-  if (configHome === undefined && userHome === '' && existsSync(fileIn('.config'))) return fileIn('.config');
-  return fileIn(join(home(), '.config'));
+  return join(configHome || join(home(), '.config'), 'corral', 'contexts.json');
 }
 
 /** Reads the saved contexts. Each is validated only when used, so a broken one can be removed and blocks no other. */

@@ -1,6 +1,5 @@
 // A server inside this process, for tests and for programs that embed one.
 
-import { earlierPaths } from '../config/earlier-paths.ts';
 import { loadSettings } from '../embedded.ts';
 import type { FlatSettings } from '../embedded.ts';
 import { Logger } from '../logging/logger.ts';
@@ -28,7 +27,6 @@ export async function startServer(settings: FlatSettings, held: HeldPorts = new 
     ...('secureClientPort' in settings && { secureClientPortAddress: '127.0.0.1' }),
     'admin.enableServer': false,
     ...settings,
-    ...earlierPaths(settings, (message) => process.emitWarning(message, { code: 'CORRAL_EARLIER_PATH' })),
   });
   const logger = new Logger({ level: 'error', format: 'json', destination: process.stderr, now: () => Date.now() });
 

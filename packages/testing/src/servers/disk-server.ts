@@ -4,7 +4,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { Engine } from '@corral/core';
 import type { SessionId } from '@corral/protocol';
 import { startServer } from '@corral/server';
@@ -32,8 +32,6 @@ export class DiskServer extends BaseServer implements TestedServer {
   protected override srvr = undefined;
   readonly #parts: DiskServerParts;
   readonly #world: World;
-  /** Differs from the given directory if an earlier release has misread its path. */
-  #usedDir: string | undefined;
   #running: RunningServer | undefined;
 
   constructor(world: World, parts: DiskServerParts) {
@@ -57,7 +55,6 @@ export class DiskServer extends BaseServer implements TestedServer {
     const { dir: dataDir, settings, held } = this.#parts;
     const running = await startServer({ ...settings, dataDir, clientPort: 0 }, held);
     this.#running = running;
-    this.#usedDir = running.server.config.dataDir;
     this.acceptor.isOpen = true;
     this.#world.emit({ type: 'up', server: this.sid });
     void running.server.ended.then((reason) => {
@@ -96,11 +93,7 @@ export class DiskServer extends BaseServer implements TestedServer {
   }
 
   wipe(): void {
-    const dir = resolve(this.#parts.dir);
-    // The other directory, such as /data for ./data, may belong to a real server.
-    if ((this.#usedDir ?? dir) !== dir)
-      throw new Error(`the server uses ${this.#usedDir}, not ${dir}; pass that absolute path to wipe it`);
-    rmSync(join(dir, 'version-2'), { recursive: true, force: true });
+    rmSync(join(this.#parts.dir, 'version-2'), { recursive: true, force: true });
   }
   pause(): void {
     throw unsupported('pause()');
