@@ -3,7 +3,6 @@
 import { availableParallelism } from 'node:os';
 import * as recipes from '@corral/recipes';
 import { afterAll, expect, test } from 'vitest';
-import * as aliases from '../../packages/recipes/src/aliases.ts';
 import { isLong, seed as firstSeed, sized } from '../harness/tier.ts';
 import { share } from '../simulation/campaign/pool.ts';
 import { Explorer, replayCommand } from './campaign.ts';
@@ -16,7 +15,7 @@ const [explorer] = explorers;
 afterAll(() => Promise.all(explorers.map((each) => each[Symbol.asyncDispose]())));
 
 test('every recipe has a scenario', () => {
-  const others = ['setAsyncStorage', 'step', ...Object.keys(aliases)];
+  const others = ['setAsyncStorage', 'step'];
   const factories = Object.keys(recipes).filter((name) => /^[a-z]/.test(name) && !others.includes(name));
   expect(new Set(names.map((name) => name.split('.')[0]))).toEqual(new Set(['client', ...factories]));
 });

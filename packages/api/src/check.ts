@@ -69,8 +69,8 @@ function converted(field: z.ZodType, text: string): unknown {
 }
 
 /**
- * Unlike RFC 9110, If-Match accepts weak tags: the server issues only strong ones, but a compressing proxy adds W/, and
- * earlier Corral releases accept it. Unquoted tags are accepted because a shell strips the quotes.
+ * Unlike RFC 9110, If-Match accepts weak tags: the server issues only strong ones, but a compressing proxy adds W/.
+ * Unquoted tags are accepted because a shell strips the quotes.
  */
 const tag = /(?:W\/)?"([!#-~]*)"|(-?\d{1,10}(?:-0x[0-9a-f]{1,16})?)/g;
 export const ifMatchPattern = new RegExp(`^(?:\\*|(?:${tag.source})(?:[ \\t]*,[ \\t,]*(?:${tag.source}))*,?)$`);

@@ -4,7 +4,6 @@
 // Connecting: `connect` waits for the session, `createClient` returns at once.
 export { connect, createClient } from './api/create-client.ts';
 export type { CommonClientOptions, TransportOption } from './api/create-client.ts';
-export type { ClientOptions } from './aliases.ts';
 export type { AddressInput, AddressProvider } from './transport/connection-string.ts';
 export type { Client } from './api/client.ts';
 export type { ScopeOptions } from './api/scope.ts';

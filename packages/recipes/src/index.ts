@@ -89,6 +89,3 @@ export {
   RecipeError,
 } from './kernel/errors.ts';
 export type { LossReason, RecipeErrorCode } from './kernel/errors.ts';
-
-// Deprecated aliases for exports that this package has renamed.
-export * from './aliases.ts';

@@ -123,12 +123,6 @@ const made = recipeTable<Row>({
   },
 });
 
-/** Deprecated aliases of entries in the table; aliases.test.ts covers them. */
-const earlier = [
-  ...['Lock.tryLock', 'RwLock.read', 'RwLock.write', 'RwLock.tryRead', 'RwLock.tryWrite'],
-  ...['Lease.acquire', 'RateLimiter.take', 'RateLimiter.tryTake'],
-];
-
 const worker = { ...signal, stopTimeout: [-1, '5s'], retryDelay: [-1, Infinity], maxRetryDelay: [NaN], onError: [1] };
 
 const lazily = {
@@ -239,11 +233,13 @@ async function refusalOf(work: () => unknown): Promise<unknown> {
   }
 }
 
+const foreign: Options = { ttl: 1000, permits: 2, key: 'a', maxItems: 5, parties: 2 };
+
 const isRefusal = (error: unknown): boolean => error instanceof TypeError || error instanceof RangeError;
 
 describe('the table', () => {
   it('has every method of a recipe, but those without options', () => {
-    const without = /^(constructor|close|release|throwIf.*|whenReady)$/;
+    const without = /^(constructor|close|release|throwIf.*)$/;
     const all = Object.values(lazily).flatMap((make) => {
       const recipe = make();
       const prototype = Object.getPrototypeOf(recipe) as object;
@@ -253,7 +249,7 @@ describe('the table', () => {
         .map((name) => `${recipe.constructor.name}.${name}`);
     });
     const lookups = ['TreeCache.get', 'TreeCache.children', 'TreeCache.entries', 'TreeCache.tree'];
-    const known = [...Object.keys(methods), ...lookups, ...earlier];
+    const known = [...Object.keys(methods), ...lookups];
     expect(all.filter((name) => !known.includes(name))).toEqual([]);
   });
 });
@@ -274,6 +270,13 @@ for (const [name, { make, needed = {}, wrong }] of Object.entries({ ...made, ...
       for (const options of [{ ...needed, nonsense: 1 }, { ...needed, timeout: 5 }, null, 5, 'x']) {
         const refusal = await refusalOf(() => make(options as never));
         expect(isRefusal(refusal), `${JSON.stringify(options)}: ${String(refusal)}`).toBe(true);
+      }
+    });
+
+    it('rejects the options of other recipes, instead of ignoring them', async () => {
+      for (const option of Object.keys(foreign).filter((one) => !(one in wrong))) {
+        const refusal = await refusalOf(() => make({ ...needed, [option]: foreign[option] } as never));
+        expect(String(refusal)).toContain(`has no option "${option}"`);
       }
     });
 

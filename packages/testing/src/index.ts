@@ -1,7 +1,7 @@
 // Corral servers inside a test, with virtual time and faults on demand.
 
 export { startEnsemble, startServer } from './api/start.ts';
-export type { ServerOptions, TestServer } from './api/test-server.ts';
+export type { ServerOptions, Storage, TestServer } from './api/test-server.ts';
 export type { EnsembleOptions, MemberRef, TestEnsemble } from './api/test-ensemble.ts';
 export type { TestMember } from './api/test-member.ts';
 
@@ -11,17 +11,14 @@ export type { FlatSettings } from '@corral/server/embedded';
 
 // Virtual time for tests.
 export { VirtualClock } from './time/time.ts';
-export type { Duration } from './time/time.ts';
+export type { Duration, Turns } from './time/time.ts';
 
 // Types for fault injection.
-export type { Fault, FaultHit, FaultInjector, FaultOp, InjectedFault } from './faults/faults.ts';
+export type { Action, Fault, FaultHit, FaultInjector, FaultOp, InjectedFault } from './faults/faults.ts';
 
 // The state of servers and clients.
 export type { ClientRef, ServerRole, TestEvent, TestListener } from './servers/world.ts';
 export type { NodeFacts, SessionFacts, WatcherFacts } from './api/inspect.ts';
 export type { LeakPolicy, LeakReport } from './api/inspect.ts';
 export type { TestScope } from './api/scope.ts';
-export type { FrameOp } from './faults/frames.ts';
-
-// Deprecated aliases for types that this package has renamed.
-export type * from './aliases.ts';
+export type { FrameFacts, FrameOp } from './faults/frames.ts';

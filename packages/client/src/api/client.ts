@@ -417,13 +417,8 @@ export class Client implements AsyncDisposable {
    */
   multiRead(): MultiRead {
     return new MultiRead(this.#view.root, (call, options) =>
-      submitRead(this.#view, call, this.#limited('commit', options)),
+      submitRead(this.#view, call, this.#limited('multiRead.commit', options)),
     );
-  }
-
-  /** Earlier name of `multiRead`. @deprecated Use `multiRead`. */
-  read(): MultiRead {
-    return this.multiRead();
   }
 
   // Watches

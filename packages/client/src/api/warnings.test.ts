@@ -24,6 +24,13 @@ it('warns once for each function that ignores a signal', async () => {
   expect(warn.mock.calls.map(([text]) => /(\S+) ignores the option "signal"/.exec(String(text))?.[1])).toEqual(names);
 });
 
+it("refuses another method's option, which would have no effect", async () => {
+  const { client } = await setUp();
+  await expect(client.set('/a', '', { acl: 'creator' } as never)).rejects.toThrow('set has no option "acl"');
+  await expect(client.create('/a', '', { version: 1 } as never)).rejects.toThrow('create has no option "version"');
+  expect(() => client.multi().delete('/a', { recursive: true } as never)).toThrow('has no option "recursive"');
+});
+
 it('keeps a chroot with a comma, and warns once if it is part of the address', async () => {
   const warn = spyOnWarnings();
   await setUp({ chroot: '/a,b' });

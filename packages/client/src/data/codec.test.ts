@@ -104,20 +104,15 @@ describe('update', () => {
     expect(await lost).toMatchObject({ code: 'BadVersion', ambiguous: false });
   });
 
-  it('takes equal bytes for its own write only if it is declared idempotent', async () => {
+  it('does not take equal bytes for its own write', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/n', '1');
     let cut = true;
     tree.fault = ({ op }) => (op === 'setData' && cut ? ((cut = false), 'cut after') : undefined);
-    const once = client.update('/n', json<number>(), (n) => n + 1, { idempotent: true });
-    await clock.advance(1000);
-    expect([(await once).data, tree.text('/n')]).toEqual([2, '2']);
-
-    cut = true;
     const doubtful = rejection(client.update('/n', json<number>(), (n) => n + 1));
     await clock.advance(1000);
     expect(await doubtful).toMatchObject({ code: 'BadVersion', ambiguous: true });
-    expect(tree.text('/n')).toBe('3');
+    expect(tree.text('/n')).toBe('2');
   });
 });
 

@@ -18,11 +18,14 @@ const parents: Checks = { parents: kinds.oneOf('container', 'persistent'), paren
 /** `mode` and `ttl` are checked where the request is built. */
 const made: Checks = { acl: kinds.acl, mode: kinds.anything, ttl: kinds.anything };
 
+/** What does not wait accepts a `signal`, and warns that it has no effect. */
+const immediate: Checks = { signal: { ...kinds.signal, ignored: true } };
+
 const known = {
-  connect: { signal: kinds.signal, timeout: kinds.limit, failFast: kinds.boolean },
+  connect: { signal: kinds.signal, timeout: kinds.limit, pin: call['pin'], failFast: kinds.boolean },
   rtt: call,
   close: { ...call, drain: kinds.boolean },
-  scope: { callTimeout: kinds.limit, idempotent: kinds.boolean },
+  scope: { ...immediate, callTimeout: kinds.limit, idempotent: kinds.boolean },
   get: { ...read, ...watch, codec: kinds.decoder },
   getText: { ...read, ...watch },
   exists: { ...read, ...watch },
@@ -51,24 +54,15 @@ const known = {
   getConfig: { ...read, ...watch },
   reconfig: call,
   commit: call,
-  'multi.create': made,
-  'multi.set': versioned,
-  'multi.delete': versioned,
+  'multiRead.commit': read,
+  'multi.create': { ...immediate, ...made },
+  'multi.set': { ...immediate, ...versioned },
+  'multi.delete': { ...immediate, ...versioned },
 } satisfies Readonly<Record<string, Checks>>;
-
-/** Options of all client methods. Most methods ignore other methods' options, so callers can reuse one object. */
-const shared = Object.assign({}, ...Object.values(known), made, {
-  signal: { ...kinds.signal, ignored: true },
-}) as Checks;
-/** Methods that reject the options of other methods, because ignoring `version`, `mode` or `watch` would be unsafe. */
-const strict = ['put', 'ensurePath', 'deleteTree', 'childrenWithData', 'reconfig'];
-const accepted = Object.fromEntries(
-  Object.entries(known).map(([method, own]) => [method, strict.includes(method) ? own : { ...shared, ...own }]),
-);
 
 /** Throws a TypeError or RangeError that names the first invalid option. */
 export const checkMethod = (method: keyof typeof known, options: object): void =>
-  checkOptions(method, options, accepted[method]);
+  checkOptions(method, options, known[method]);
 
 /** Like `checkMethod`, and also requires the named options. */
 export function checkNeeded(method: keyof typeof known, options: object, ...names: readonly string[]): void {

@@ -5,7 +5,6 @@ import type { Codec } from '../data/codec.ts';
 import type { Data, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { setDataAt } from './idempotent.ts';
-import type { RepeatOptions } from './idempotent.ts';
 import { getValue } from './reads.ts';
 import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
@@ -26,17 +25,16 @@ export async function update<T>(
   path: string,
   codec: Codec<T>,
   change: (value: T, stat: Stat) => T | Promise<T>,
-  options: UpdateOptions & RepeatOptions,
+  options: UpdateOptions,
 ): Promise<Data<T>> {
   const limit = sharedTimeout(options, view.clock);
   const attempts = options.attempts ?? defaultAttempts;
-  // The version makes it safe to send a write again. But competing changes, such as increments, write equal bytes.
-  const needsProof = options.idempotent !== true;
   for (let attempt = 1; ; attempt++) {
     const { data: before, stat } = await getValue(view, path, codec, limit());
     const data = await change(before, stat);
     try {
-      const repeating = { ...limit(), idempotent: true, needsProof };
+      // The version makes it safe to send a write again. But competing changes, such as increments, write equal bytes.
+      const repeating = { ...limit(), idempotent: true, needsProof: true };
       return { data, hasData: true, stat: await setDataAt(view, path, codec.encode(data), stat.version, repeating) };
     } catch (error) {
       // Retry only if the write definitely failed; otherwise the change could be applied twice.

@@ -28,8 +28,6 @@ export interface Files {
   link?(from: string, to: string): void;
   /** Like `link`, but returns false where that would copy. */
   hardLink?(from: string, to: string): boolean;
-  /** @deprecated Recovery ignores file times. */
-  isNewer?(path: string, other: string): boolean;
   /** Creates a directory with its parents when missing, durably. */
   makeDir(dir: string): void;
   /** Deletes a file, durably. */

@@ -4,7 +4,7 @@
 import type { Client } from '@corral/client/core';
 import { BackgroundTask } from '../kernel/background-task.ts';
 import { toError } from '../kernel/errors.ts';
-import { signalOf } from '../kernel/options.ts';
+import { checked, loopChecks } from '../kernel/options.ts';
 import { keepWatch } from '../kernel/scopes.ts';
 import { endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
@@ -56,7 +56,7 @@ export class FollowedValue<T> {
   }
 
   async *changes(options: LoopOptions): AsyncGenerator<T, void> {
-    const signal = signalOf('changes', options);
+    const { signal } = checked('changes', options, loopChecks);
     let last: Valid<T> | null = null;
     const poll = (): T[] => {
       // The last state must not pass for the current one.

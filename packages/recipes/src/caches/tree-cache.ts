@@ -4,7 +4,7 @@ import { kinds } from '@corral/client/core';
 import type { Client, WatchStream, ZkError } from '@corral/client/core';
 import { delayAfter } from '../kernel/backoff.ts';
 import { toError } from '../kernel/errors.ts';
-import { checkRecipe, signalOf } from '../kernel/options.ts';
+import { checkRecipe, checked, loopChecks } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { warnStopped } from '../kernel/report.ts';
 import { withoutTimeout, throwIfOffline } from '../kernel/scopes.ts';
@@ -66,11 +66,6 @@ export class TreeCache implements AsyncDisposable {
     );
   }
 
-  /** Earlier name of `ready`. @deprecated Use `ready`. */
-  whenReady(signal?: AbortSignal): Promise<void> {
-    return abortable(this.ready, signal);
-  }
-
   /**
    * True if the cache may be outdated: there is no connection or watch, a node cannot be read, or missed changes are still
    * being read.
@@ -108,7 +103,7 @@ export class TreeCache implements AsyncDisposable {
 
   /** Like `changes`, but yields simultaneous changes as one list. */
   async *batches(options: LoopOptions = {}): AsyncGenerator<readonly CacheChange[], void> {
-    const signal = signalOf('batches', options);
+    const { signal } = checked('batches', options, loopChecks);
     let isFirst = true;
     for await (const { changes, denial } of endOnAbort(options, this.#updates(signal))) {
       // The last state must not pass for the current one.

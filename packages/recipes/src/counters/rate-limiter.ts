@@ -6,7 +6,7 @@ import type { Client } from '@corral/client/core';
 import { addToDrain } from '../kernel/client-internals.ts';
 import { closeInTime } from '../kernel/cleanup.ts';
 import { ConflictError } from '../kernel/errors.ts';
-import { aclChecks, checkRecipe, renameOption, signalOf } from '../kernel/options.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { withRetries } from '../kernel/scopes.ts';
@@ -23,8 +23,6 @@ export interface RateLimiterOptions extends AclOption {
   readonly limit: number;
   /** Length of the interval in milliseconds. */
   readonly interval: number;
-  /** Earlier name of the `interval` option. */
-  readonly perMs?: number;
   /**
    * Number of tokens that a process takes from the shared bucket in one request.
    * @default a tenth of `limit`
@@ -32,9 +30,8 @@ export interface RateLimiterOptions extends AclOption {
   readonly batch?: number | undefined;
 }
 
-/** Argument of `rateLimiter`: its options, with either `interval` or `perMs`. */
-export type RateLimiterInput = Omit<RateLimiterOptions, 'interval'> &
-  ({ readonly interval: number } | { readonly perMs: number });
+/** Argument of `rateLimiter`. */
+export type RateLimiterInput = RateLimiterOptions;
 
 interface Bucket {
   readonly tokens: number;
@@ -55,7 +52,6 @@ const known: Checks<RateLimiterOptions> = {
   ...aclChecks,
   limit: kinds.positive,
   interval: kinds.positive,
-  perMs: kinds.positive,
   batch: kinds.most,
 };
 
@@ -71,8 +67,7 @@ export class RateLimiter implements AsyncDisposable {
   #queue: Promise<void> = Promise.resolve();
 
   /** @internal */
-  constructor(zk: Client, path: string, given: RateLimiterInput) {
-    const options = renameOption(given as RateLimiterOptions, 'perMs', 'interval');
+  constructor(zk: Client, path: string, options: RateLimiterOptions) {
     checkRecipe('a rate limiter', { zk, path, options }, known, ['limit', 'interval']);
     this.#zk = withRetries(zk);
     this.path = path;
@@ -110,15 +105,6 @@ export class RateLimiter implements AsyncDisposable {
     );
     if ((await addToDrain(this.#zk, 'anything', abortable(turn, signal))) > 0) return false;
     return true;
-  }
-
-  /** Earlier name of `acquire`. @deprecated Use `acquire`. */
-  take(count = 1, options: CallSignal = {}): Promise<void> {
-    return this.acquire(count, options);
-  }
-  /** Earlier name of `tryAcquire`. @deprecated Use `tryAcquire`. */
-  tryTake(count = 1, options: CallSignal = {}): Promise<boolean> {
-    return this.tryAcquire(count, options);
   }
 
   /** Gives the unused tokens of this process back to the shared bucket. During an outage, they are dropped. */

@@ -7,7 +7,7 @@ import type { CachedNode } from '../caches/reading.ts';
 import { TreeCache } from '../caches/tree-cache.ts';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 import type { NodeNames } from '../kernel/names.ts';
-import { aclChecks, checkRecipe, namesCheck, signalOf } from '../kernel/options.ts';
+import { aclChecks, checkRecipe, checked, loopChecks, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { childName, join, nameOf } from '../kernel/paths.ts';
@@ -107,7 +107,7 @@ export class Group<T> {
 
   /** Yields the current members as `joined`, and then every change, until `signal` aborts. */
   changes(options: LoopOptions = {}): AsyncGenerator<GroupChange<T>, void> {
-    const signal = signalOf('changes', options);
+    const { signal } = checked('changes', options, loopChecks);
     return endOnAbort(options, this.#changes(signal, 'wait'));
   }
 

@@ -6,7 +6,7 @@ import type { CachedNode } from '../caches/reading.ts';
 import { TreeCache } from '../caches/tree-cache.ts';
 import type { CacheChange } from '../caches/tree-copy.ts';
 import { toError } from '../kernel/errors.ts';
-import { checked, signalOf } from '../kernel/options.ts';
+import { checked, loopChecks, signalOf } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { nameOf } from '../kernel/paths.ts';
 import { warn, warnStopped } from '../kernel/report.ts';
@@ -110,7 +110,7 @@ export class ServiceView<P> implements AsyncDisposable {
 
   /** Yields the service's instances now and after every change, until `signal` aborts. */
   changes(options: LoopOptions = {}): AsyncGenerator<readonly ServiceInstance<P>[], void> {
-    const signal = signalOf('changes', options);
+    const { signal } = checked('changes', options, loopChecks);
     return endOnAbort(options, this.#changes(signal));
   }
 

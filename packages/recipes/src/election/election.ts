@@ -11,7 +11,7 @@ import { Hold } from '../kernel/hold.ts';
 import type { Contender } from '../kernel/identity.ts';
 import { electionNames } from '../kernel/names.ts';
 import type { NodeNames } from '../kernel/names.ts';
-import { checkRecipe, checked, contenderChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import { checkRecipe, checked, contenderChecks, loopChecks, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
@@ -60,10 +60,6 @@ export class Term implements AsyncDisposable {
   /** Fencing token: larger for every later term. */
   get token(): bigint {
     return this.#hold.token;
-  }
-  /** Earlier name of `token`. @deprecated Use `token`. */
-  get number(): bigint {
-    return this.token;
   }
   /** Aborts with a LostError when the term ends. */
   get signal(): AbortSignal {
@@ -119,7 +115,7 @@ export class Election {
    * for await (const term of election(zk, '/leader').terms({ signal })) await lead(term);
    */
   terms(options: LoopOptions & RunOptions = {}): AsyncGenerator<Term, void> {
-    const { signal } = checked<RunOptions>('terms', options, runChecks);
+    const { signal } = checked('terms', options, { ...loopChecks, ...runChecks });
     return endOnAbort(options, limitBodies(this.#zk, this.path, options, this.#terms(signal)));
   }
 
@@ -185,7 +181,7 @@ export class Election {
 
   /** Yields the current leader and then every new one, until `signal` aborts. Yields null while there is none. */
   observe(options: LoopOptions = {}): AsyncGenerator<Contender | null, void> {
-    const signal = signalOf('observe', options);
+    const { signal } = checked('observe', options, loopChecks);
     return endOnAbort(options, this.#observe(signal));
   }
 

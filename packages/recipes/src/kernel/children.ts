@@ -10,11 +10,9 @@ import { abortable } from './waiter.ts';
 export const namesIn = (zk: Client, dir: string, signal?: AbortSignal): Promise<readonly string[]> =>
   namesOf(zk.children(dir, { signal }));
 
-/** Like `namesIn`, but the list may exceed `maxReplyBytes`, unless the client is that of 0.3.0. */
-export function allNamesIn(zk: Client, dir: string, signal?: AbortSignal): Promise<readonly string[]> {
-  const { allChildren } = internalsOf(zk);
-  return allChildren === undefined ? namesIn(zk, dir, signal) : namesOf(allChildren(dir, { signal }));
-}
+/** Like `namesIn`, but the list may exceed `maxReplyBytes`. */
+export const allNamesIn = (zk: Client, dir: string, signal?: AbortSignal): Promise<readonly string[]> =>
+  namesOf(internalsOf(zk).allChildren(dir, { signal }));
 
 async function namesOf(listing: Promise<Children>): Promise<readonly string[]> {
   try {

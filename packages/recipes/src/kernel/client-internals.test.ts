@@ -7,13 +7,13 @@ test('every recipe names the version that it needs if the client is too old', as
   const old = (zk) =>
     new Proxy(zk, {
       get(client, name) {
-        if (name === 'forRecipes') return undefined;
+        if (name === 'forRecipes') return { ...client.forRecipes, keepWatch: undefined };
         if (name === 'scope') return (...given) => old(client.scope(...given));
         return typeof client[name] === 'function' ? client[name].bind(client) : client[name];
       },
     });
   for (const [name, use] of Object.entries(uses)) {
     const error = await (async () => await use(old(stage.zk), '/path', {}))().catch((thrown) => thrown);
-    expect(String(error), name).toMatch(/^TypeError: .*@corral\/client 0\.3\.0 or newer/);
+    expect(String(error), name).toMatch(/^TypeError: .*@corral\/client 0\.5\.0 or newer/);
   }
 });

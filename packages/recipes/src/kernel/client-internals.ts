@@ -14,13 +14,11 @@ type CallNeeds = 'requests' | 'anything';
 
 interface ClientInternals {
   readonly requestBytesMax: number;
-  /** A client of 0.3.0 lacks this, `writableDeadline` and `allChildren`. */
-  readonly replyBytesMax?: number;
-  readonly writableDeadline?: () => number;
-  readonly allChildren?: (path: string, options: CallOptions) => Promise<Children>;
-  /** A client of 0.4.0 lacks this and `keepWatch`. */
-  readonly addToDrain?: <T>(call: Promise<T>, needs: CallNeeds) => Promise<T>;
-  readonly keepWatch?: (path: string, listener: () => void, signal: AbortSignal) => void;
+  readonly replyBytesMax: number;
+  readonly writableDeadline: () => number;
+  readonly allChildren: (path: string, options: CallOptions) => Promise<Children>;
+  readonly addToDrain: <T>(call: Promise<T>, needs: CallNeeds) => Promise<T>;
+  readonly keepWatch: (path: string, listener: () => void, signal: AbortSignal) => void;
   readonly queuesOffline: boolean;
   setAt(path: string, data: DataInput, version: number, options: RepeatOptions & CallOptions): Promise<Stat>;
   withPolicy(policy: CallPolicy): Client;
@@ -32,14 +30,15 @@ interface Conditional<T> {
 }
 
 export function internalsOf(zk: Client): ClientInternals {
-  const { forRecipes } = zk as unknown as { forRecipes?: ClientInternals };
-  if (forRecipes !== undefined) return forRecipes;
-  throw new TypeError('the recipes need @corral/client 0.3.0 or newer: upgrade the package that created this client');
+  const { forRecipes } = zk as unknown as { forRecipes?: Partial<ClientInternals> };
+  // This is the newest member. An older client would fail halfway through a recipe.
+  if (forRecipes?.keepWatch !== undefined) return forRecipes as ClientInternals;
+  throw new TypeError('the recipes need @corral/client 0.5.0 or newer: upgrade the package that created this client');
 }
 
 /** Lets `close({ drain: true })` wait for a call whose number of requests has no small bound. */
 export const addToDrain = <T>(zk: Client, needs: CallNeeds, call: Promise<T>): Promise<T> =>
-  internalsOf(zk).addToDrain?.(call, needs) ?? call;
+  internalsOf(zk).addToDrain(call, needs);
 
 /** A second check for a `guard`, which may add only one result to its transaction. */
 export const onlyIf = <R extends unknown[]>(tx: Multi<R>, path: string, version: number | 'any'): Multi<R> =>

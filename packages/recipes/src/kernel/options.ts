@@ -6,6 +6,7 @@ import type { Client, OptionCheck } from '@corral/client/core';
 import type { HoldOptions } from './hold.ts';
 import type { IdentityOptions } from './identity.ts';
 import type { AclOption, CallSignal } from './parents.ts';
+import type { LoopOptions } from './timeouts.ts';
 import type { LineOptions } from './wait-queue.ts';
 
 /** A check for every option. */
@@ -16,32 +17,14 @@ export const holdChecks: Checks<HoldOptions> = { onSuspend: kinds.oneOf('lose', 
 const identityChecks: Checks<IdentityOptions> = { id: kinds.text, data: kinds.anything };
 export const contenderChecks: Checks<LineOptions> = { ...aclChecks, ...holdChecks, ...identityChecks };
 export const signalChecks: Checks<CallSignal> = { signal: kinds.signal };
+export const loopChecks: Checks<LoopOptions> = { ...signalChecks, throwOnAbort: kinds.boolean };
 export const namesCheck = kinds.oneOf('curator', 'kazoo');
 
-/** Option names of all recipes. A recipe ignores other recipes' options, so callers can reuse one options object. */
-const sharedNames = new Set(
-  `acl attempts base batch block codec concurrency data delay dryRun filter first format id idempotent initial interval
-  key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
-  recursive seed settleDelay settleMs shards signal throwOnAbort ttl`.split(/\s+/),
-);
-const sharedChecks: Partial<Record<string, OptionCheck>> = {
-  signal: { ...kinds.anything, ignored: true },
-  throwOnAbort: kinds.boolean,
-};
+/** What does not wait accepts a `signal`, and warns that it has no effect. */
+const ignoredSignal: OptionCheck = { ...kinds.anything, ignored: true };
 
 function checkOwn(what: string, options: unknown, known: Readonly<Record<string, OptionCheck>>): void {
-  const others = Object.keys(options ?? {}).filter((name) => !Object.hasOwn(known, name) && sharedNames.has(name));
-  const ignored = others.map((name) => [name, sharedChecks[name] ?? kinds.anything] as const);
-  checkOptions(what, options, ignored.length === 0 ? known : { ...Object.fromEntries(ignored), ...known });
-}
-
-/** Maps the deprecated name of an option to its current name. */
-export function renameOption<O extends object>(options: O, earlier: keyof O & string, name: keyof O & string): O {
-  const value = (options as O | undefined)?.[earlier];
-  if (value === undefined) return options;
-  if (!Object.is(options[name] ?? value, value))
-    throw new TypeError(`the options ${earlier} and ${name} differ, but are aliases: give only ${name}`);
-  return { ...options, [name]: value };
+  checkOptions(what, options, 'signal' in known ? known : { ...known, signal: ignoredSignal });
 }
 
 /** Arguments that a recipe was constructed with, for validation. */

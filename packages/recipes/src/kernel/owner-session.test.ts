@@ -12,19 +12,10 @@ function disconnected(forRecipes) {
 
 test('while the client authenticates, only the handshake of a writable server extends a hold', () => {
   let confirmed = 5000;
-  const { zk, owner } = disconnected({ writableDeadline: () => confirmed });
+  const { zk, owner } = disconnected({ writableDeadline: () => confirmed, keepWatch: () => undefined });
   confirmed = 6000;
   zk.sessionDeadline = 8000;
   expect(owner.msLeft).toBe(6000);
   confirmed = 8000;
-  expect(owner.msLeft).toBe(8000);
-});
-
-test('on a client of 0.3.0, a hold keeps the deadline of the disconnect until it is connected', () => {
-  const { zk, owner } = disconnected({});
-  expect(owner.msLeft).toBe(6000);
-  zk.sessionDeadline = 8000;
-  expect(owner.msLeft).toBe(6000);
-  zk.state = 'connected';
   expect(owner.msLeft).toBe(8000);
 });

@@ -3,21 +3,6 @@
 import type { Client, Stat } from '@corral/client/core';
 import { internalsOf } from './client-internals.ts';
 
-/**
- * A client of 0.3.0 does not say which server has confirmed its deadline, so it counts only up to a disconnect. The
- * returned function must be called at every change of state.
- */
-function deadlineWhileConnected(zk: Client): () => number {
-  let deadline = -Infinity;
-  let wasConnected = true;
-  return () => {
-    const isConnected = zk.state === 'connected';
-    if (isConnected || (wasConnected && zk.state !== 'readonly')) deadline = zk.sessionDeadline;
-    wasConnected = isConnected;
-    return deadline;
-  };
-}
-
 export class OwnerSession {
   readonly #zk: Client;
   readonly #id: bigint;
@@ -29,7 +14,7 @@ export class OwnerSession {
     this.#zk = zk;
     this.#id = id;
     this.#onSuspend = onSuspend;
-    this.#deadline = internalsOf(zk).writableDeadline ?? deadlineWhileConnected(zk);
+    this.#deadline = internalsOf(zk).writableDeadline;
   }
 
   /** Time until the hold counts as lost: at the session deadline, or earlier while disconnected (see `onSuspend`). */

@@ -49,7 +49,7 @@ export function forFinishing(zk: Client): Client {
  * which uses up that watch without an event, the next change still notifies.
  */
 export function keepWatch(zk: Client, path: string, { notify, signal }: Waiter): void {
-  internalsOf(withoutTimeout(zk)).keepWatch?.(path, notify, signal);
+  internalsOf(withoutTimeout(zk)).keepWatch(path, notify, signal);
 }
 
 /** With `offlineQueue: false`, work that has begun outlasts an outage, but none begins during one. */

@@ -1,6 +1,5 @@
 // Writes that depend on a version that a recipe has read. Unlike the option `version`, they also work at -1. A `check`
-// cannot: a recipe that needs one must first move its node past -1. Other versions use the public methods, so that a
-// client of 0.3.0 can still run the recipes.
+// cannot: a recipe that needs one must first move its node past -1.
 
 import type { CallOptions, Client, DataInput, Multi, RepeatOptions, Stat } from '@corral/client/core';
 import { internalsOf } from './client-internals.ts';
@@ -14,20 +13,13 @@ interface VersionedMulti<R extends unknown[]> {
   deleteAt(path: string, version: number): Multi<[...R, null]>;
 }
 
-/** A client of 0.3.0 lacks the members for version -1. */
-function withSetAt<T extends object>(internals: T, path: string): T {
-  if ('setAt' in internals) return internals;
-  throw new TypeError(`the version of ${path} has wrapped to -1, which needs a @corral/client newer than 0.3.0`);
-}
-
 export function setAt(
   zk: Client,
   path: string,
   data: DataInput,
   { version, ...options }: { readonly version: number } & RepeatOptions & CallOptions,
 ): Promise<Stat> {
-  if (version !== uncheckableVersion) return zk.set(path, data, { version, ...options });
-  return withSetAt(internalsOf(zk), path).setAt(path, data, version, options);
+  return internalsOf(zk).setAt(path, data, version, options);
 }
 
 export function addSetAt<R extends unknown[]>(
@@ -36,11 +28,9 @@ export function addSetAt<R extends unknown[]>(
   data: DataInput,
   version: number,
 ): Multi<[...R, Stat]> {
-  if (version !== uncheckableVersion) return tx.set(path, data, { version });
-  return withSetAt(tx as unknown as VersionedMulti<R>, path).setAt(path, data, version);
+  return (tx as unknown as VersionedMulti<R>).setAt(path, data, version);
 }
 
 export function addDeleteAt<R extends unknown[]>(tx: Multi<R>, path: string, version: number): Multi<[...R, null]> {
-  if (version !== uncheckableVersion) return tx.delete(path, { version });
-  return withSetAt(tx as unknown as VersionedMulti<R>, path).deleteAt(path, version);
+  return (tx as unknown as VersionedMulti<R>).deleteAt(path, version);
 }

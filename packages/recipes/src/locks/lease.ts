@@ -107,11 +107,6 @@ export class HeldLease {
     this.#over.signal.throwIfAborted();
   }
 
-  /** Earlier name of `throwIfLost`. @deprecated Use `throwIfLost`. */
-  throwIfOver(): void {
-    this.throwIfLost();
-  }
-
   /** Makes a transaction conditional: it fails once the lease is acquired again, renewed or deleted. */
   guard<R extends unknown[]>(tx: Multi<R>): Multi<[...R, null]> {
     this.throwIfLost();
@@ -209,11 +204,6 @@ export class Lease {
         await backoff.after(error, signal);
       }
     }
-  }
-
-  /** Earlier name of `tryAcquire`. @deprecated Use `tryAcquire`. */
-  acquire(ms: number, options: CallSignal = {}): Promise<HeldLease | null> {
-    return this.tryAcquire(ms, options);
   }
 
   /** Returns the current holder; null when there is none. */

@@ -28,11 +28,6 @@ export class HeldLocks implements AsyncDisposable {
     return held.token;
   }
 
-  /** Earlier name of `tokenOf`. @deprecated Use `tokenOf`. */
-  token(path: string): bigint {
-    return this.tokenOf(path);
-  }
-
   /** Throws a LostError unless all locks are still held. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
     for (const held of this.#held.values()) held.throwIfLost();

@@ -108,11 +108,6 @@ export class Lock {
     return await tryAcquireInOrder(this.#zk, this.#spec, signal);
   }
 
-  /** Earlier name of `tryAcquire`. @deprecated Use `tryAcquire`. */
-  tryLock(options: CallSignal = {}): Promise<HeldLock | null> {
-    return this.tryAcquire(options);
-  }
-
   /**
    * Runs `work` while holding the lock. Reentrant: a nested `run` on the same lock does not wait, not even from a
    * timer that `work` has started. Work that deletes the lock's node itself releases the lock.

@@ -165,23 +165,6 @@ export class RwLock {
     return await tryAcquireInOrder(this.#zk, this.#specs.write, signal);
   }
 
-  /** Earlier name of `acquireRead`. @deprecated Use `acquireRead`. */
-  read(options: CallSignal = {}): Promise<Hold> {
-    return this.acquireRead(options);
-  }
-  /** Earlier name of `acquireWrite`. @deprecated Use `acquireWrite`. */
-  write(options: CallSignal = {}): Promise<HeldWrite> {
-    return this.acquireWrite(options);
-  }
-  /** Earlier name of `tryAcquireRead`. @deprecated Use `tryAcquireRead`. */
-  tryRead(options: CallSignal = {}): Promise<Hold | null> {
-    return this.tryAcquireRead(options);
-  }
-  /** Earlier name of `tryAcquireWrite`. @deprecated Use `tryAcquireWrite`. */
-  tryWrite(options: CallSignal = {}): Promise<HeldWrite | null> {
-    return this.tryAcquireWrite(options);
-  }
-
   /** Runs `work` while holding the lock for reading. Inside `runRead` or `runWrite`, it uses the lock that is held. */
   async runRead<R>(work: (held: Hold) => Promise<R> | R, options: RunOptions = {}): Promise<R> {
     return await this.#run('read', work, checked('runRead', options, runChecks));

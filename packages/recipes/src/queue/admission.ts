@@ -1,4 +1,4 @@
-// Keeps a burst from filling a shard beyond what a client of 0.3.0 can list. Concurrent puts all read the same length,
+// Keeps a burst from filling a shard beyond what one reply can list. Concurrent puts all read the same length,
 // so a client sends only a part of the remaining room at once, and reads the length again before the next part.
 
 import { onAbort } from '@corral/client/core';
@@ -48,15 +48,15 @@ export async function whenAdmitted<R>(addition: Addition, length: number, write:
 }
 
 function lengthMaxOf({ zk, maxItems }: Addition): number {
-  const { replyBytesMax = defaultReplyBytesMax } = internalsOf(zk);
+  const { replyBytesMax } = internalsOf(zk);
   const listable = Math.floor(listableItems * Math.max(1, replyBytesMax / defaultReplyBytesMax));
-  // Such a `maxItems` already requires workers that can list more.
+  // Such a `maxItems` says that the user wants a longer queue.
   return maxItems > listable ? Infinity : listable;
 }
 
 function tooLong(addition: Addition, length: number): QueueFullError {
   const { dir, count } = addition;
-  const limit = `a client of 0.3.0 could not list many more than ${lengthMaxOf(addition)}`;
+  const limit = `a list of many more than ${lengthMaxOf(addition)} would exceed maxReplyBytes`;
   return new QueueFullError(`cannot add ${count} item(s): ${dir} has ${length}, and ${limit}`);
 }
 

@@ -46,7 +46,7 @@ const burst = async (jobs: Queue<number>, count: number): Promise<string[]> => {
   return (await stage.until(Promise.all(puts))).map(String);
 };
 
-it('a burst exceeds maxItems, in its order, and is refused where a client of 0.3.0 could soon not list it', async () => {
+it('a burst exceeds maxItems, in its order, and is refused where its list would soon exceed a reply', async () => {
   const jobs = queue<number>(pretendMore(stage.zk, 54_800), '/q', { maxItems: 54_801 });
   await jobs.putAll([]);
   expect(await burst(jobs, 210)).toEqual(range(210).map((n) => (n < 200 ? 'true' : 'QueueFull')));

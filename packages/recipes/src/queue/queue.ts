@@ -16,7 +16,7 @@ import { addToDrain } from '../kernel/client-internals.ts';
 import { QueueFullError } from '../kernel/errors.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import { protectedName } from '../kernel/names.ts';
-import { aclChecks, checkRecipe, checked, holdChecks, signalChecks, signalOf } from '../kernel/options.ts';
+import { aclChecks, checkRecipe, checked, holdChecks, loopChecks, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
@@ -148,9 +148,8 @@ const putAllChecks: Checks<Omit<QueuePutOptions, 'key'>> = {
 };
 const putChecks: Checks<QueuePutOptions> = { ...putAllChecks, key: kinds.text };
 const consumeChecks: Checks<ConsumeOptions & WorkerOptions> = {
-  ...signalChecks,
+  ...loopChecks,
   ...workerChecks,
-  throwOnAbort: kinds.boolean,
   concurrency: kinds.count,
   drain: kinds.signal,
 };
@@ -201,7 +200,6 @@ export class Queue<T> {
   /** Adds several items, in order, either all or none. */
   async putAll(values: readonly T[], options: Omit<QueuePutOptions, 'key'> = {}): Promise<void> {
     checked('putAll', options, putAllChecks);
-    if ((options as QueuePutOptions).key !== undefined) throw new TypeError('putAll has no option "key"; use put');
     checkOptions('putAll', { values }, { values: kinds.list });
     await addToDrain(this.#zk, 'requests', this.#add(values, options));
   }
@@ -300,7 +298,7 @@ export class Queue<T> {
 
   /**
    * Retries a dead letter: moves it back to the queue, without its key and with no attempts. It ignores `maxItems`.
-   * @throws QueueFullError when the first shard is near the length that a client of 0.3.0 cannot list
+   * @throws QueueFullError when the first shard is near the length whose list exceeds `maxReplyBytes`
    */
   async revive(name: string, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('revive', options);

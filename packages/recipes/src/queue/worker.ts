@@ -70,7 +70,7 @@ export class Worker<T> {
   /** Yields messages, which the application settles. */
   async *messages(): AsyncGenerator<Message<T>, void> {
     const { signal, drain } = this.#spec;
-    // Loops of earlier releases have no `drain`, and rely on their body to finish after `signal`.
+    // A loop without `drain` relies on its body to finish after `signal`.
     if (drain !== undefined) this.#cancelOnSignal();
     let current: Job<T> | null = null;
     try {

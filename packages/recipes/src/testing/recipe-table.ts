@@ -1,18 +1,17 @@
 // A table of test cases that must cover every exported recipe, so that a new recipe cannot be left out silently.
 
-import * as aliases from '../aliases.ts';
 import * as exported from '../index.ts';
 
 const helpers = ['setAsyncStorage', 'step'] as const;
 
 /** Classes begin with a capital letter. */
 type FunctionName<Name extends string> = Name extends Uncapitalize<Name> ? Name : never;
-type Recipe = Exclude<FunctionName<keyof typeof exported>, keyof typeof aliases | (typeof helpers)[number]>;
+type Recipe = Exclude<FunctionName<keyof typeof exported>, (typeof helpers)[number]>;
 
 /** The recipe alone, or followed by a method or a variant. */
 type RowName = Recipe | `${Recipe}${'.' | ',' | ' '}${string}`;
 
-const others: readonly string[] = [...helpers, ...Object.keys(aliases)];
+const others: readonly string[] = helpers;
 const recipes = Object.keys(exported).filter((name) => /^[a-z]/.test(name) && !others.includes(name));
 
 /**

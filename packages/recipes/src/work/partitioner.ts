@@ -11,7 +11,7 @@ import { retryChecks } from '../kernel/backoff.ts';
 import { awaitCleanup, ignoreReadOnly } from '../kernel/cleanup.ts';
 import { LostError } from '../kernel/errors.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
-import { aclChecks, checkRecipe, checked, holdChecks, renameOption } from '../kernel/options.ts';
+import { aclChecks, checkRecipe, checked, holdChecks, loopChecks } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
@@ -39,8 +39,6 @@ export interface PartitionOptions extends AclOption, HoldOptions {
    * @default 1000
    */
   readonly settleDelay?: number | undefined;
-  /** Earlier name of the `settleDelay` option. */
-  readonly settleMs?: number | undefined;
 }
 
 interface OwnPart extends Partition {
@@ -70,7 +68,6 @@ const known: Checks<PartitionOptions> = {
   parts: kinds.list,
   id: kinds.text,
   settleDelay: kinds.span,
-  settleMs: kinds.span,
 };
 
 /** Partitions that are divided among members, see `partitions`. */
@@ -86,7 +83,7 @@ export class Partitions {
     checkRecipe('partitions', { zk, path, options }, known, ['parts', 'id']);
     this.#zk = withoutTimeout(zk);
     this.path = path;
-    this.#options = renameOption(options, 'settleMs', 'settleDelay');
+    this.#options = options;
     this.#assignment = new AssignmentNode(this.#zk, join(path, 'assign'), options);
   }
 
@@ -98,7 +95,7 @@ export class Partitions {
    *   for (const partition of gained) void work(partition.name, partition.signal);
    */
   assignments(options: LoopOptions & RunOptions = {}): AsyncGenerator<Assignment, void> {
-    const { signal } = checked<RunOptions>('assignments', options, runChecks);
+    const { signal } = checked('assignments', options, { ...loopChecks, ...runChecks });
     return endOnAbort(options, limitBodies(this.#zk, this.path, options, this.#assignments(signal)));
   }
 

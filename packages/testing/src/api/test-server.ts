@@ -9,6 +9,9 @@ import type { VirtualClock } from '../time/time.ts';
 import type { LeakPolicy } from './inspect.ts';
 import { TestService } from './service.ts';
 
+/** Values of the option `storage`. */
+export type Storage = 'memory' | 'tmp' | (string & {});
+
 /** Options of `startServer`. */
 export interface ServerOptions {
   /**
@@ -21,7 +24,7 @@ export interface ServerOptions {
    * files, servers also use real sockets and real time.
    * @default 'memory'
    */
-  readonly storage?: 'memory' | 'tmp' | (string & {});
+  readonly storage?: Storage;
   /**
    * If true, opens a TCP port, for clients in other processes: see `connectString`.
    * @default false

@@ -70,7 +70,7 @@ export const downgradedKind: Kind = (zk, options) => {
   return [write, { ...read, acquire }];
 };
 
-export const semaphoreKind: Kind = (zk, options) => {
+export const semaphoreKind: Kind = (zk, { names: _, ...options }) => {
   const slots = semaphore(zk, '/r', { ...options, permits: capacity });
   return [capacity, 1, 2, 3].map((share) => {
     const permits = share === 1 ? undefined : share;
