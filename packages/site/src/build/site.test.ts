@@ -10,7 +10,6 @@ import type { Section } from '../common/search.ts';
 import { languages } from '../common/strings.ts';
 import type { Language } from '../common/strings.ts';
 import { obstacleOf } from './examples.ts';
-
 import { makeSite, writeSite } from './site.ts';
 import { topics } from './topics.ts';
 
