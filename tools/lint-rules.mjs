@@ -83,6 +83,11 @@ export default {
       'look up a key with Object.hasOwn',
     ),
     'synced-files': forbid(fileWrites.join(', '), 'write files with lib/atomic-file.ts, which syncs them'),
+    'white-space': forbid(
+      String.raw`CallExpression[arguments.length=0] > MemberExpression.callee[property.name=/^trim(Start|End)?$/], ` +
+        String.raw`Literal[regex.pattern=/\\[sS]/], TemplateElement[value.raw=/\\[sS]/]`,
+      'this also takes U+00A0 and U+3000 for white space: use trim, splitWords or whiteSpace of @corral/protocol',
+    ),
     'no-markup': forbid(
       ':matches(Identifier, JSXIdentifier)[name=/^(dangerouslySetInnerHTML|(inner|outer|insertAdjacent)HTML)$/]',
       'build elements with JSX, and show the text of users with <Safe>',

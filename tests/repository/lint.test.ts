@@ -18,6 +18,8 @@ const offences = [
   ['packages/cli/src', "import { writeFile as save } from 'node:fs/promises';", 'synced-files'],
   ['packages/cli/src', "import * as fs from 'node:fs';", 'synced-files'],
   ['packages/cli/src', "await import('node:fs');", 'synced-files'],
+  ['packages/shell/src/text', "' a'.trim();", 'white-space'],
+  ['packages/cli/src/nodes', String.raw`'a b'.split(/\s/);`, 'white-space'],
   ['packages/console/src', "document.body.innerHTML = '';", 'no-markup'],
   ['packages/server/src', `export class A {${'\n'.repeat(300)}}`, 'class-size'],
   ['packages/server/src', `export function f() {${'\n'.repeat(60)}}`, 'max-lines-per-function'],

@@ -29,6 +29,7 @@ export type { ErrorCode, ErrorName } from './base/errors.ts';
 export { digestVersion } from './base/digest.ts';
 export type { DigestHalves } from './base/digest.ts';
 export { limits } from './base/limits.ts';
+export { splitWords, trim, trimEnd, whiteSpace } from './base/white-space.ts';
 export {
   absolutePath,
   baseName,

@@ -3,6 +3,7 @@
 
 import { basename, resolve } from 'node:path';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
+import { trim } from '@corral/protocol';
 import { hasClientTls, hasMemberTls } from './config/check-security.ts';
 import { ConfigError, loadConfig, readTextFile } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
@@ -32,7 +33,7 @@ export function loadSettings(settings: FlatSettings, readFile = readTextFile): L
 function entryOf(key: string, value: string): { readonly key: string; readonly value: string } {
   const meaning = meaningOf({ naming: 'cfg', key, value, where: key });
   const isExact = meaning.kind === 'row' && (meaning.row.kind.secret || meaning.row.kind.name === 'path');
-  return { key, value: isExact ? value.replace(/\r?\n$/, '') : value.trim() };
+  return { key, value: isExact ? value.replace(/\r?\n$/, '') : trim(value) };
 }
 
 /** Builds the options of an in-memory server, which has no sockets or files and is driven by another program. */

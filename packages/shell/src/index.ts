@@ -20,5 +20,5 @@ export { ShellError, errorLine } from './text/shell-error.ts';
 export { Shell } from './interpreter/shell.ts';
 export type { ShellHost } from './interpreter/shell.ts';
 export { dateText, hexDump, parseAcl, pathComplaint } from './text/formats.ts';
-export { tokens } from './text/tokens.ts';
+export { afterTokens, tokens } from './text/tokens.ts';
 export { WatchBook } from './session/watch-registry.ts';

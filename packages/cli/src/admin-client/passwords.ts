@@ -1,6 +1,7 @@
 // Decides which login a request carries, and where a password may go. The Authorization header holds it in clear, and
 // the client connection may not. passwords.test.ts has the resulting table.
 
+import { trim } from '@corral/protocol';
 import { isLoopbackAddress } from '@corral/server/cluster';
 import type { Port } from '@corral/server/cluster';
 import { serversOf } from '../connection/servers.ts';
@@ -70,6 +71,6 @@ export function headersFor(login: Login, target: Target, port: Port): { headers:
 const fitsHeader = (header: string): boolean => /^[ -~\xa0-\xff]+$/.test(header);
 
 export function checkHeader(header: string): string {
-  if (fitsHeader(header.trim())) return header.trim();
+  if (fitsHeader(trim(header))) return trim(header);
   throw new UsageError('the credentials have a character that HTTP cannot carry in a header, such as a line break');
 }

@@ -4,6 +4,7 @@ import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { ClientOptions, DigestMd5Options } from '@corral/client';
 import type { KerberosOptions } from '@corral/client/kerberos';
+import { trimEnd } from '@corral/protocol';
 import type { Context } from '../lib/context.ts';
 import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
@@ -76,7 +77,7 @@ function serverSource(contextName: string | undefined, context: Context): string
 }
 
 function kerberosOf(id: string, saved: SavedContext | undefined): KerberosOptions {
-  const parts = /^([^:]+)?(?::(.+))?$/.exec(id);
+  const parts = /^([^:]+)?(?::(.+))?$/s.exec(id);
   if (parts === null)
     throw new UsageError('a Kerberos login is kerberos, kerberos:principal or kerberos:principal:keytab');
   return { principal: parts.at(1), keytab: parts.at(2), servicePrincipal: saved?.kerberos?.servicePrincipal };
@@ -126,12 +127,12 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
   if (passwordCommand === undefined) throw new UsageError(`the saved context names the user ${user} but no password`);
   try {
     const { stdout } = await promisify(exec)(passwordCommand, { encoding: 'buffer' });
-    return decodeFile(`the password of ${user}`, stdout).trimEnd();
+    return trimEnd(decodeFile(`the password of ${user}`, stdout));
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const { stderr = '' } = error as { readonly stderr?: Buffer };
     throw new UsageError(
-      `the command for the password of ${user} failed: ${passwordCommand}\n${stderr.toString()}`.trimEnd(),
+      trimEnd(`the command for the password of ${user} failed: ${passwordCommand}\n${stderr.toString()}`),
       {
         cause: error,
       },

@@ -1,5 +1,6 @@
 // Assembles a JVM's options as Java does: from its command line, its own variables and argument files.
 
+import { splitWords, whiteSpace } from '@corral/protocol';
 import type { JavaOption } from '@corral/server';
 import type { ProcessState } from '../lib/context.ts';
 import { textOf, locate } from './files.ts';
@@ -10,7 +11,7 @@ export const optionVariables = [...jvmVariables, 'JAVA_OPTS', 'SERVER_JVMFLAGS',
 
 /** Splits like an unquoted shell variable, in which quotes are ordinary characters. */
 export const splitFlags = (flags: string | undefined, where: string): JavaOption[] =>
-  (flags?.match(/\S+/g) ?? []).map((text) => ({ text, where }));
+  splitWords(flags ?? '').map((text) => ({ text, where }));
 
 /** The system properties. Of two with one name, the later wins. */
 export function propertiesOf(options: readonly JavaOption[]): Map<string, string> {
@@ -42,7 +43,7 @@ export function expandOptions(
 function splitQuoted(source: string, where: string, doubts: string[]): JavaOption[] {
   const quoted = /"[^"]*"|'[^']*'/g;
   if (/["']/.test(source.replace(quoted, ''))) doubts.push(`${where} has an unmatched quote`);
-  const words = source.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+  const words = source.match(new RegExp(`(?:"[^"]*"|'[^']*'|[^${whiteSpace}])+`, 'g')) ?? [];
   return words.map((word) => ({ text: word.replace(quoted, (part) => part.slice(1, -1)), where }));
 }
 
@@ -50,9 +51,9 @@ const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', f
 
 /** An @file has comments. Its quotes end with the line, and allow escapes and continuation lines. */
 function splitArgumentFile(source: string, where: string): JavaOption[] {
-  const quoted = /(["'])((?:\\\n\s*|\\.|(?!\1).)*)\1?/g;
+  const quoted = /(["'])((?:\\\n[ \t-\r]*|\\[^\r\n]|(?!\1)[^\r\n])*)\1?/g;
   const unquote = (_all: string, _quote: string, inner: string): string =>
-    inner.replace(/\\\n\s*|\\(.)/g, (_, code?: string) => escapes[code ?? ''] ?? code ?? '');
-  const words = source.match(new RegExp(String.raw`#.*|(?:${quoted.source}|[^\s#])+`, 'g')) ?? [];
+    inner.replace(/\\\n[ \t-\r]*|\\(.)/gs, (_, code?: string) => escapes[code ?? ''] ?? code ?? '');
+  const words = source.match(new RegExp(String.raw`#[^\r\n]*|(?:${quoted.source}|[^${whiteSpace}#])+`, 'g')) ?? [];
   return words.filter((word) => !word.startsWith('#')).map((word) => ({ text: word.replace(quoted, unquote), where }));
 }

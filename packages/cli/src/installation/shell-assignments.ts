@@ -1,11 +1,13 @@
 // Reads variable assignments from a shell script without running it, because `corral init --from` runs as root and
 // another user may own the script. Supports quotes and variable expansion, and reports all other syntax.
 
+import { whiteSpace } from '@corral/protocol';
+
 /** Placeholder for a part of a value that only a shell could evaluate. */
 export const unknown = '\0';
 
 const substitution = String.raw`\$\([^()]{0,1000}\)|\x60[^\x60]{0,1000}\x60|\$\{[^}]{0,1000}\}`;
-const piece = String.raw`'[^']*'|"(?:[^"\\]|\\[^])*"|\\[^]|${substitution}|\$\w+|[^\s;'"\\\x60&|<>()]`;
+const piece = String.raw`'[^']*'|"(?:[^"\\]|\\[^])*"|\\[^]|${substitution}|\$\w+|[^${whiteSpace};'"\\\x60&|<>()]`;
 /** Matches one shell token: blanks, a comment, a word, or any other single character. */
 const token = new RegExp(String.raw`[ \t\r]+|\\\n|#.*|((?:${piece})+)|([^])`, 'g');
 const pieces = new RegExp(piece, 'g');

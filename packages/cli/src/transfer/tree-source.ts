@@ -26,15 +26,15 @@ export const treeSourceHelp =
  */
 export function parseTreeSource(text: string): TreeSource {
   if (text.startsWith('/')) return { kind: 'tree', server: null, path: text };
-  const match = /^((?:zks?:\/\/)?[^/\s]*:\d+|zks?:\/\/[^/]+)(\/.*)?$/.exec(text);
+  const match = /^((?:zks?:\/\/)?[^/ ]*:\d+|zks?:\/\/[^/]+)(\/.*)?$/s.exec(text);
   if (match === null || text.startsWith('file:')) return fileSource(text);
   // A trailing `?tls=` query belongs to the server URL, not to the znode path.
-  const [location, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/i) : [match[2] ?? '/'];
-  return { kind: 'tree', server: match[1] + query, path: location.replace(/(.)\/+$/, '$1') };
+  const [location, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/is) : [match[2] ?? '/'];
+  return { kind: 'tree', server: match[1] + query, path: location.replace(/(.)\/+$/s, '$1') };
 }
 
 export function fileSource(text: string): TreeSource & { readonly kind: 'file' } {
-  const [, file, top = '/'] = /^(?:file:)?(.*?)(?:#(\/.*))?$/.exec(text) ?? [];
+  const [, file, top = '/'] = /^(?:file:)?(.*?)(?:#(\/.*))?$/s.exec(text) ?? [];
   return { kind: 'file', file, top };
 }
 

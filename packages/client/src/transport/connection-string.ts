@@ -1,7 +1,7 @@
 // Connection strings: `zk://user:pw@h1,[::1]:2181/chroot?tls=1`, the `h1:2181,h2/chroot` of other ZooKeeper clients, a list
 // of hosts, or `zk+srv://example.com`, a DNS service record that lists them.
 
-import { pathProblem } from '@corral/protocol';
+import { pathProblem, trimEnd, whiteSpace } from '@corral/protocol';
 import { warnOnce } from '../lib/check-options.ts';
 import type { HostSource } from './hosts.ts';
 import type { Endpoint, Transport } from './transport.ts';
@@ -49,7 +49,7 @@ export function parseAddress(input: string | readonly string[]): Address {
   const named = authority
     .slice(at + 1)
     .split(',')
-    .map((host) => host.trim())
+    .map((host) => host.trim()) // oxlint-disable-line corral/white-space -- no host name contains a blank
     .filter((host) => host !== '');
   if (named.length === 0) throw new TypeError(`no host in the address "${hidePassword(text)}"`);
   const service = scheme?.[2] === undefined ? undefined : parseService(named);
@@ -151,7 +151,7 @@ const seriesOf = (host: string): string => host.toLowerCase().replace(/\d+/g, '0
  * an address, repeat the chroot, or differ from a listed host only in its numbers.
  */
 function containsHost(chroot: string, endpoints: readonly Endpoint[]): boolean {
-  const [first, ...others] = chroot.split(/[,;\s]+/).map((part) => part.replace(/\/$/, ''));
+  const [first, ...others] = chroot.split(new RegExp(`[,;${whiteSpace}]+`)).map((part) => part.replace(/\/$/, ''));
   const address = /^([^/]+:\d+|\[[^/]*:[^/]*\]|\d+(\.\d+){3}|localhost)(\/|$)/;
   const series = endpoints.map(({ host }) => seriesOf(host)).filter((name) => name.includes('0'));
   return others.some(
@@ -165,7 +165,8 @@ function parseChroot(path: string, hasScheme: boolean, endpoints: readonly Endpo
     throw new TypeError(`"${path}" contains a TLS option, but options need the form zk://host/chroot?tls=1`);
   const trimmed = path.replace(/\/+$/, '');
   if (trimmed === '') return '';
-  if (/,\s*$/.test(trimmed)) throw new TypeError(`the chroot "${hidePassword(path)}" ends with a comma: ${chrootRule}`);
+  if (trimEnd(trimmed).endsWith(','))
+    throw new TypeError(`the chroot "${hidePassword(path)}" ends with a comma: ${chrootRule}`);
   // Reject instead of guessing: the Java client reads `/app,h2:2181` as one chroot, and may have stored data there.
   if (containsHost(trimmed, endpoints))
     throw new TypeError(`the chroot "${hidePassword(path)}" contains a host: ${chrootRule}`);

@@ -1,6 +1,6 @@
 // The command palette, opened with `:`. It completes paths, finds nodes and pages, and passes commands to the shell.
 
-import { shortName } from '@corral/protocol';
+import { shortName, trim } from '@corral/protocol';
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { api, can, isProblem } from '../api/client.ts';
@@ -32,7 +32,7 @@ async function nodesFor(typed: string, signal: AbortSignal): Promise<string[]> {
     const { children } = await api('GET /tree', { query }, signal);
     return children.map(({ name }) => `${parent}/${name}`).filter((path) => path.startsWith(typed) && path !== typed);
   }
-  if (!/^[^\s/]{2,200}$/.test(typed)) return [];
+  if (!/^[^ /]{2,200}$/.test(typed)) return [];
   // One request scans only a part of a large tree. The Search page scans all of it.
   const { matches } = await api('GET /search', { query: { glob: `*${typed}*`, limit: nodesMax } }, signal);
   return matches.map(({ path }) => path);
@@ -58,8 +58,8 @@ function choicesFor(typed: string): Choice[] {
 /** The command palette dialog, rendered while `isPaletteOpen` is true. */
 export function Palette() {
   const [{ typed, at }, setState] = useState({ typed: '', at: 0 });
-  const { value: nodes = [], error } = useLoad((signal) => nodesFor(typed.trim(), signal), [typed]);
-  const fixed = choicesFor(typed.trim());
+  const { value: nodes = [], error } = useLoad((signal) => nodesFor(trim(typed), signal), [typed]);
+  const fixed = choicesFor(trim(typed));
   // List matching znodes last, so that a late search response does not change which entry Enter opens.
   const choices = [
     ...fixed,

@@ -2,6 +2,7 @@
 
 import type { AclEntry, NodeAcl } from '@corral/api';
 import { useState } from 'preact/hooks';
+import { trim } from '@corral/protocol';
 import { api, can, tagOf } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { common } from '../strings/common.ts';
@@ -19,9 +20,9 @@ export const aclLines = (acl: readonly AclEntry[]): string =>
 
 /** Parses one entry per line. Commas cannot separate entries, because x509 ids contain them. */
 export function parseAclLines(text: string): AclEntry[] {
-  const lines = text.split('\n').map((line) => line.trim());
+  const lines = text.split('\n').map(trim);
   return lines.filter(Boolean).map((line) => {
-    const [, scheme, id, perms] = /^([^:]+):(.*):([cdrwa]*)$/.exec(line) ?? [];
+    const [, scheme, id, perms] = /^([^:]+):(.*):([cdrwa]*)$/s.exec(line) ?? [];
     if (scheme === undefined) throw new Error(t.badAclLine(line));
     if (scheme === 'digest' && id.endsWith(':x')) throw new Error(t.maskedAclLine(line));
     return { scheme, id, perms };

@@ -1,6 +1,7 @@
 // The filters that the pages Watches and Live log share: a subtree or one node, and a session. All are parameters of the URL.
 
 import type { ComponentChildren } from 'preact';
+import { trim } from '@corral/protocol';
 import { route, setParams } from '../router.ts';
 import { common } from '../strings/common.ts';
 import { Filter } from './layout.tsx';
@@ -9,7 +10,7 @@ import { Safe } from './safe.tsx';
 /** The selection in `Filters`, as the API takes it. A path that is half typed, such as `app/`, counts as `/app`. */
 export function placeFilter(): { path: string | undefined; exact: boolean; session: string | undefined } {
   const { path, exact, session } = route.value.params;
-  const names = path?.trim().split('/').filter(Boolean);
+  const names = path === undefined ? undefined : trim(path).split('/').filter(Boolean);
   return { path: names && `/${names.join('/')}`, exact: exact === 'true', session };
 }
 

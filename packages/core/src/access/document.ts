@@ -92,7 +92,7 @@ function memberOf(member: unknown): string {
     demand(parseRange(member.slice(3)) !== undefined, `"${member}" is not an IP address or range`);
   else
     demand(
-      /^(world|sasl:.+|x509:(\*|[^=]+=.+))$/.test(member),
+      /^(world|sasl:.+|x509:(\*|[^=]+=.+))$/s.test(member),
       `"${member}" is not an identity: expected world, digest:user, ip:range, sasl:name or x509:CN=name`,
     );
   return member;

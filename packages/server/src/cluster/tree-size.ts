@@ -23,7 +23,7 @@ interface Facts {
 /** `mntr` puts the namespace before the name, or with the Prometheus provider into a label. */
 function grownNamespace(all: readonly Values[]): string | undefined {
   for (const name of all.flatMap((values) => Object.keys(values))) {
-    const match = /^(?:(.+)_)?tree_growth_per_namespace(?:\{key="(.+)"\})?$/.exec(name);
+    const match = /^(?:(.+)_)?tree_growth_per_namespace(?:\{key="(.+)"\})?$/s.exec(name);
     if (match !== null) return `/${match.at(1) ?? match[2]}`;
   }
   return undefined;

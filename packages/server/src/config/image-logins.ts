@@ -1,6 +1,7 @@
 // The users and passwords that Bitnami's image takes from variables. Its entry script writes them to a JAAS file; here they
 // stay in memory, so the file system may be read-only.
 
+import { splitWords } from '@corral/protocol';
 import { Secret } from './value-types.ts';
 
 export interface ImageLogin {
@@ -26,7 +27,7 @@ export const loginVariables = [...clients, ...members, ...own];
 /** Reads SASL users from the ZOO_* variables. Reports missing ones in `problems`, without quoting any value. */
 export function imageLogins(set: ReadonlyMap<string, string>, membersLogIn: boolean, problems: string[]): ImageLogins {
   const listed = (pair: Pair): ImageLogin[] => {
-    const [names, passwords] = pair.map((variable) => set.get(variable)?.match(/[^,;\s]+/g) ?? []);
+    const [names, passwords] = pair.map((variable) => splitWords(set.get(variable)?.replaceAll(/[,;]/g, ' ') ?? ''));
     if (names.length === passwords.length)
       return names.map((username, at) => ({ username, password: new Secret(passwords[at]) }));
     problems.push(

@@ -1,6 +1,7 @@
 // Translates the environment variables of the official and the Bitnami image into zoo.cfg entries, as their entrypoint
 // scripts do. The official names are in the settings table. An empty variable counts as unset.
 
+import { splitWords, trim } from '@corral/protocol';
 import { quote } from './draft.ts';
 import { imageLogins, loginVariables } from './image-logins.ts';
 import type { ImageLogins } from './image-logins.ts';
@@ -145,14 +146,14 @@ export function imageVariables(container: Container): ImageVariables {
 function readVariables({ env, readFile }: Container, problems: string[]): Map<string, string> {
   const set = new Map<string, string>();
   for (const [name, value = ''] of Object.entries(env))
-    if (name.startsWith('ZOO_') && value.trim() !== '') set.set(name, value.trim());
+    if (name.startsWith('ZOO_') && trim(value) !== '') set.set(name, trim(value));
   for (const [name, file] of [...set]) {
     const bare = name.replace(/_FILE$/, '');
     if (bare === name || !(meaningful.has(bare) || elsewhere.test(bare) || bare === 'ZOO_CFG_EXTRA')) continue;
-    const text = readFile(file)?.trim();
+    const text = readFile(file);
     set.delete(name);
     if (text === undefined) problems.push(`${name}=${quote(file)}: there is no such file; mount it, or set ${bare}`);
-    else if (text !== '') set.set(bare, text);
+    else if (trim(text) !== '') set.set(bare, trim(text));
   }
   return set;
 }
@@ -206,7 +207,7 @@ function freeEntries(set: Variables): RawEntry[] {
   const single = [...set]
     .filter(([variable]) => variable.startsWith('ZOO_CFG_') && variable !== 'ZOO_CFG_EXTRA')
     .map(([variable, value]) => lineOf(`${variable.slice('ZOO_CFG_'.length).replaceAll('_', '.')}=${value}`, variable));
-  const extra = set.get('ZOO_CFG_EXTRA')?.split(/\s+/) ?? [];
+  const extra = splitWords(set.get('ZOO_CFG_EXTRA') ?? '');
   return [...single, ...extra.map((line) => lineOf(line, 'ZOO_CFG_EXTRA'))];
 }
 

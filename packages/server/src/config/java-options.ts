@@ -1,7 +1,9 @@
 // The system properties in a JVM's options. The CLI collects those of a whole installation, and passes them in a
 // variable, so that they also reach a background server without appearing on its command line.
 
+import { splitWords } from '@corral/protocol';
 import type { IgnoredSetting } from './draft.ts';
+import { readingsOf } from './raw-entry.ts';
 import type { RawEntry } from './raw-entry.ts';
 
 /** One argument of `java`, and its source for messages. */
@@ -39,7 +41,7 @@ interface Input {
 export function propertyArgument(argument: string): RawEntry {
   const equals = argument.indexOf('=');
   const key = equals < 0 ? argument.slice(2) : argument.slice(2, equals);
-  return { naming: 'argument', key, value: equals < 0 ? '' : argument.slice(equals + 1).trim(), where: `-D${key}` };
+  return { naming: 'argument', key, ...readingsOf(equals < 0 ? '' : argument.slice(equals + 1)), where: `-D${key}` };
 }
 
 const entriesOf = (options: readonly JavaOption[]): RawEntry[] =>
@@ -79,6 +81,6 @@ function flagVariables({ env, readFile }: Input, problems: string[]): JavaOption
   if (file && JVMFLAGS === undefined)
     problems.push(`JVMFLAGS_FILE=${file}: there is no such file; mount it, or set JVMFLAGS`);
   return Object.entries({ SERVER_JVMFLAGS: env['SERVER_JVMFLAGS'], JVMFLAGS }).flatMap(([name, flags]) =>
-    (flags?.match(/\S+/g) ?? []).map((text) => ({ text, where: `${name} (environment)` })),
+    splitWords(flags ?? '').map((text) => ({ text, where: `${name} (environment)` })),
   );
 }

@@ -2,6 +2,7 @@
 // `config` on each use or subscribe to changes.
 
 import type { AdminSetting, AdminSettingChange } from '@corral/protocol';
+import { trim } from '@corral/protocol';
 import { quote } from './draft.ts';
 import { ConfigError, changeConfig } from './load.ts';
 import type { Config, LoadedConfig } from './load.ts';
@@ -66,7 +67,7 @@ export class LiveSettings {
     const problems = Object.keys(values).flatMap((key) => refusalOf(key) ?? []);
     if (Object.keys(values).length === 0) problems.push('no setting was given: expected key=value');
     if (problems.length > 0) throw new ConfigError(problems);
-    const texts = new Map(Object.entries(values).map(([key, text]) => [byKey.get(key)!, text.trim()]));
+    const texts = new Map(Object.entries(values).map(([key, text]) => [byKey.get(key)!, trim(text)]));
     const { config, notices } = changeConfig(this.config, texts, 'new value');
     const changes = [...texts.keys()].map((name) => {
       const row: Setting<unknown> = settings[name];

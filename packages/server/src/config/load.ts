@@ -16,7 +16,7 @@ import type { JaasProperties } from './jaas-properties.ts';
 import { checkJavaPaths } from './java-paths.ts';
 import { javaSpelling, literalSyntax, overlookedByApache, reasonForDefault } from './java-values.ts';
 import { takeLocalDefault } from './local-default.ts';
-import { secretPlaceholder } from './value-types.ts';
+import { isFreeText, secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { Membership } from './members.ts';
 import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
@@ -247,9 +247,11 @@ function take(draft: Draft, entry: RawEntry): void {
     case 'server':
       takeServer(draft, entry);
       return;
-    case 'row':
-      takeValue(draft, entry, meaning.name, meaning.row);
+    case 'row': {
+      const value = isFreeText(meaning.row.kind) ? (entry.exact ?? entry.value) : entry.value;
+      takeValue(draft, { ...entry, value }, meaning.name, meaning.row);
       return;
+    }
   }
 }
 

@@ -1,11 +1,16 @@
 // The syntax of zoo.cfg: Java properties. Converts text to entries with line numbers, in the order of the file. load.ts
 // knows the meaning of the keys.
 
+import { trim } from '@corral/protocol';
 import { splitLines } from '../text.ts';
+import { readingsOf } from './raw-entry.ts';
+import type { Readings } from './raw-entry.ts';
 
 export interface PropertyEntry {
   readonly key: string;
   readonly value: string;
+  /** Set if the value was trimmed: see `Readings`. */
+  readonly exact?: string;
   /** Line on which the entry begins, counted from 1. */
   readonly line: number;
 }
@@ -21,12 +26,9 @@ export class PropertySyntaxError extends Error {
 
 const isBlank = (char: string | undefined): boolean => char === ' ' || char === '\t' || char === '\f';
 
-const trimmed = (entries: Iterable<PropertyEntry>, trim: (text: string) => string): PropertyEntry[] =>
-  [...entries].map(({ key, value, line }) => ({ key: trim(key), value: trim(value), line }));
-
-/** Returns all entries, including duplicate keys. Keys and values are trimmed, also of Unicode's blanks. */
-export const parseProperties = (source: string): PropertyEntry[] =>
-  trimmed(parse(source.replace(/^\uFEFF/, '')), (text) => text.trim());
+/** Returns all entries, including duplicate keys. A key is also trimmed of Unicode's blanks, so that none hides it. */
+export const parseProperties = (source: string): (PropertyEntry & Readings)[] =>
+  parse(source.replace(/^\uFEFF/, '')).map(({ key, value, line }) => ({ key: key.trim(), ...readingsOf(value), line }));
 
 /**
  * Reads a file as ZooKeeper does: as Latin-1, and with Java's `trim`, which removes U+0000 to U+0020. Of equal keys, the
@@ -34,7 +36,7 @@ export const parseProperties = (source: string): PropertyEntry[] =>
  */
 export function parseJavaProperties(bytes: Buffer): PropertyEntry[] {
   const byKey = new Map(parse(bytes.toString('latin1')).map((entry) => [entry.key, entry]));
-  return trimmed(byKey.values(), (text) => /[!-\uffff](.*[!-\uffff])?/s.exec(text)?.[0] ?? '');
+  return [...byKey.values()].map(({ key, value, line }) => ({ key: trim(key), value: trim(value), line }));
 }
 
 function parse(source: string): PropertyEntry[] {

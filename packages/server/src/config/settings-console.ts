@@ -1,5 +1,6 @@
 // Settings of the HTTP API and the console: a part of the table in settings.ts.
 
+import { trim } from '@corral/protocol';
 import { Secret, boolean, integer, list, word } from './value-types.ts';
 import type { Kind } from './value-types.ts';
 import { property } from './setting.ts';
@@ -12,7 +13,7 @@ export type ConsoleLevel = (typeof consoleLevels)[number];
 export function parseConsoleUsers(text: string): ReadonlyMap<string, ConsoleLevel> | undefined {
   const users = new Map<string, ConsoleLevel>();
   for (const entry of text.split(';').filter((part) => part.trim() !== '')) {
-    const [, name, identity] = /^(\w+) +(digest:[^:]+:\S{20,}|sasl:.+|x509:.+=.+)$/.exec(entry.trim()) ?? [];
+    const [, name, identity] = /^(\w+) +(digest:[^:]+:\S{20,}|sasl:.+|x509:.+=.+)$/s.exec(trim(entry)) ?? [];
     const level = consoleLevels.find((known) => known === name);
     if (level === undefined || users.has(identity)) return undefined;
     users.set(identity, level);

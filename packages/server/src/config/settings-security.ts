@@ -225,7 +225,7 @@ const pathOrUrl: Kind<string> = {
   ...path,
   parse(written) {
     const location = written.replace(/^=/, '');
-    const inUrl = /^file:(?:\/\/(?:localhost)?(?=\/))?(?:\/(?=[a-z]:\/))?(.*)/i.exec(location)?.[1];
+    const inUrl = /^file:(?:\/\/(?:localhost)?(?=\/))?(?:\/(?=[a-z]:\/))?(.*)/is.exec(location)?.[1];
     return path.parse(inUrl === undefined ? location : unescape(inUrl));
   },
 };

@@ -11,6 +11,7 @@ import type { ImageServerId } from './image-variables.ts';
 import { javaEntries, propertyArgument } from './java-options.ts';
 import type { JavaEntries } from './java-options.ts';
 import type { AvailableMemory } from './memory-limits.ts';
+import { readingsOf } from './raw-entry.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
@@ -158,6 +159,7 @@ const toRaw =
     naming: 'cfg',
     key: entry.key,
     value: entry.value,
+    exact: entry.exact,
     where: `${file}:${entry.line}`,
   });
 
@@ -247,5 +249,5 @@ function parseArguments(argv: readonly string[], problems: string[]): Arguments 
 function entryOfVariable(name: SettingName, variable: string | undefined, env: LoadInput['env']): RawEntry[] {
   const value = variable === undefined ? undefined : env[variable];
   if (variable === undefined || value === undefined || value === '') return [];
-  return [{ naming: 'row', key: name, value: value.trim(), where: `${variable} (environment)` }];
+  return [{ naming: 'row', key: name, ...readingsOf(value), where: `${variable} (environment)` }];
 }

@@ -1,6 +1,7 @@
 // Parsers for setting values. They avoid a schema library, whose load time would slow down startup.
 
 import { availableParallelism } from 'node:os';
+import { trim } from '@corral/protocol';
 import { isAddressOrSubnet } from '../util/addresses.ts';
 import type { AllowedPeers } from '../util/addresses.ts';
 
@@ -53,6 +54,9 @@ const kind = <T>(name: string, expects: string, parse: (text: string) => Parsed<
   secret: false,
   parse,
 });
+
+/** True if any character may belong to a value of this kind. */
+export const isFreeText = ({ name, secret }: Kind<unknown>): boolean => secret || name === 'text' || name === 'list';
 
 const intMax = 2147483647;
 
@@ -174,7 +178,7 @@ export const text: Kind<string> = kind('text', 'text', (value) => ({ value }));
 export const list: Kind<readonly string[]> = kind('list', 'a comma-separated list', (value) => ({
   value: value
     .split(',')
-    .map((entry) => entry.trim())
+    .map(trim)
     .filter((entry) => entry !== ''),
 }));
 

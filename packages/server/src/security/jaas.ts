@@ -12,8 +12,8 @@ export interface LoginModule {
 export type Jaas = ReadonlyMap<string, readonly LoginModule[]>;
 
 /** As in Java's tokenizer, a single slash starts a comment too, EOF closes a comment, and a newline closes a string. */
-const blank = /\s+|\/(?!\*).*|\/\*[^]*?(?:\*\/|$)/y;
-const wordOrText = /[\w\u00a1-\uffff$.*-]+|"(?:[^"\\\r\n]|\\.)*["\r\n]/y;
+const blank = /[\0- ]+|\/(?!\*)[^\r\n]*|\/\*[^]*?(?:\*\/|$)/y;
+const wordOrText = /[\w\u00a0-\uffff$.*-]+|"(?:[^"\\\r\n]|\\[^\r\n])*["\r\n]/y;
 const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 class Tokens {
@@ -41,7 +41,7 @@ class Tokens {
     if (!token.startsWith('"')) return token;
     return token
       .slice(1, -1)
-      .replace(/\\([0-3]?[0-7]{1,2}|.)/g, (_, code: string) =>
+      .replace(/\\([0-3]?[0-7]{1,2}|.)/gs, (_, code: string) =>
         /^[0-7]/.test(code) ? String.fromCharCode(parseInt(code, 8)) : (escapes[code] ?? code),
       );
   }

@@ -118,7 +118,7 @@ const serviceOf = (properties: Properties): Pick<JavaKerberosLogin, 'servicePrin
 function propertiesOf(text: string): ReadonlyMap<string, string> {
   if (text.includes('\0')) throw new ConfigError(['expected a properties file in UTF-8']);
   try {
-    return new Map(parseProperties(text).map(({ key, value }) => [key, value]));
+    return new Map(parseProperties(text).map(({ key, exact }) => [key, exact]));
   } catch (error) {
     throw error instanceof PropertySyntaxError ? new ConfigError([`line ${error.line}: ${error.message}`]) : error;
   }

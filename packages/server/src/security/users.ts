@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Credentials } from '@corral/kerberos';
-import { digestAcceptor, digestSecret, saslServices } from '@corral/protocol';
+import { digestAcceptor, digestSecret, saslServices, trim } from '@corral/protocol';
 import type { DigestLogin, SaslAcceptor, SaslService } from '@corral/protocol';
 import { requiredSchemes } from '../config/check-security.ts';
 import type { ImageLogin } from '../config/image-logins.ts';
@@ -95,7 +95,7 @@ const usersOf = (logins: readonly ImageLogin[], service: SaslService): Users =>
 function usersIn({ passwords }: Section, service: SaslService): Users {
   const users = new Map<string, Uint8Array>();
   for (const [option, password] of passwords) {
-    const username = /^user_(.+)/.exec(option)?.[1];
+    const username = /^user_(.+)/s.exec(option)?.[1];
     if (username !== undefined) users.set(username, digestSecret({ username, password }, service.realm));
   }
   return users;
@@ -105,8 +105,8 @@ function usersIn({ passwords }: Section, service: SaslService): Users {
 export function readUsersFile(file: string): Users {
   const users = new Map<string, Uint8Array>();
   for (const [index, line] of splitLines(readSecurityText(file, 'mark')).entries()) {
-    if (/^\s*(#|$)/.test(line)) continue;
-    const [, name, lineRealm, secret] = /^([^:]+):([^:]+):([\da-f]{32})$/i.exec(line.trim()) ?? [];
+    if (/^(#|$)/.test(trim(line))) continue;
+    const [, name, lineRealm, secret] = /^([^:]+):([^:]+):([\da-f]{32})$/i.exec(trim(line)) ?? [];
     const where = `${file}:${index + 1}`;
     if (isGarbled(line)) throw unusable(where, notUtf8);
     if (lineRealm !== realm)

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { CreateMode, Multi } from '@corral/client';
-import { tokens } from '@corral/shell';
+import { trim } from '@corral/protocol';
+import { afterTokens, tokens } from '@corral/shell';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import type { Write } from '../../nodes/write.ts';
@@ -56,7 +57,7 @@ function writeOfSameSize({ text }: Operation): Write {
 
 /** Parses one operation per line. Lines that are empty or begin with # are skipped. */
 function parse(text: string): Operation[] {
-  const written = text.split('\n').map((line) => line.trim());
+  const written = text.split('\n').map(trim);
   const found = written.filter((line) => line !== '' && !line.startsWith('#'));
   if (found.length === 0)
     throw new UsageError('the transaction is empty: expected one check, create, set or delete per line');
@@ -93,10 +94,7 @@ function wordsOf(line: string): string[] {
 
 /** Rejects stray quotes and extra words, which zkCli's tokenizer would drop silently along with part of the data. */
 function wordsProblem(line: string, verb: string): string | undefined {
-  const unread = line.replace(
-    new RegExp(String.raw`^(?:(?:[^"'\s]\S*|"[^"]*"|'[^']*')(?:\s+|$)){0,${wordsMax(verb)}}`),
-    '',
-  );
+  const unread = afterTokens(line, wordsMax(verb));
   if (unread === '' || unread.startsWith('#')) return undefined;
   return `unexpected ${unread}; put data with spaces in one pair of quotes`;
 }

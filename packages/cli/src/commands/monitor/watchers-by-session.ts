@@ -93,7 +93,7 @@ function dataWatches(answer: WordAnswer, reasons: readonly string[]): Ranking | 
 type Counts = (readonly [session: string, watches: number])[];
 
 function countsInText(text: string): Counts | undefined {
-  const sessions = text.split(/^(?=0x[0-9a-f]+$)/m).filter((part) => part.trim() !== '');
+  const sessions = text.split(/(?<=\n)(?=0x[0-9a-f]+\n)/).filter((part) => part.trim() !== '');
   if (!sessions.every((part) => /^0x[0-9a-f]+\n/.test(part))) return undefined;
   return sessions.map((part) => [part.slice(0, part.indexOf('\n')), part.split('\n\t').length - 1]);
 }

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { splitWords } from '@corral/protocol';
 import { hexOf, isHiddenName, objectsIn } from '@corral/server/cluster';
 import type { Answer } from '@corral/server/cluster';
 import { escapeControls } from '@corral/server/text';
@@ -54,9 +55,9 @@ function rowsOf({ server, text, json }: WordAnswer): Row[] {
       sessions: (Array.isArray(ids) ? ids : []).flatMap((id) => hexOf(id) ?? []),
     }));
   }
-  return [...text!.matchAll(/^(\/.*)\n((?:\t0x[0-9a-f]+\n?)+)/gm)].map(([, path, sessions]) => ({
+  return [...text!.matchAll(/(?<=^|\n)(\/[^\n]*)\n((?:\t0x[0-9a-f]+\n?)+)/g)].map(([, path, sessions]) => ({
     server,
     path,
-    sessions: sessions.trim().split(/\s+/),
+    sessions: splitWords(sessions),
   }));
 }

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { trim } from '@corral/protocol';
 import { readUsersFile, usersFileLine } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -53,7 +54,7 @@ export function registerUsers(program: Command, context: Context): void {
 
 /** Replaces or removes the user's line, and preserves comments. */
 async function replaceUser(file: string, name: string, line: string): Promise<void> {
-  const before = existsSync(file) ? (decodeFile(file, readFileSync(file)).match(/.+/g) ?? []) : [];
-  const others = before.filter((other) => !other.trim().startsWith(`${name}:`));
+  const before = existsSync(file) ? (decodeFile(file, readFileSync(file)).match(/[^\r\n]+/g) ?? []) : [];
+  const others = before.filter((other) => !trim(other).startsWith(`${name}:`));
   await writeAtomically(file, [...others, line].join('\n'), { mode: 0o600 });
 }

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { digestMd5 } from '@corral/client';
 import type { SaslMechanism } from '@corral/client';
+import { trim } from '@corral/protocol';
 import { decodeText } from '@corral/server/text';
 import type { Installation } from '../../installation/installation.ts';
 import { propertiesOf } from '../../installation/java-options.ts';
@@ -40,7 +41,7 @@ export async function jaasLogin(
 function imageLogin(env: Env): JaasLogin {
   const valueOf = (name: string): string | undefined => {
     const file = env[`${name}_FILE`];
-    return file ? decodeText(file, readFileSync(file)).trim() : env[name];
+    return file ? trim(decodeText(file, readFileSync(file))) : env[name];
   };
   if (!/^(1|yes|true)$/i.test(valueOf('ZOO_ENABLE_AUTH') ?? '')) return {};
   const [username, password] = ['ZOO_CLIENT_USER', 'ZOO_CLIENT_PASSWORD'].map(valueOf);

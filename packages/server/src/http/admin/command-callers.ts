@@ -1,6 +1,7 @@
 // Identifies the caller of an admin command, and words its refusal. status/authorization.ts decides.
 
 import type { FastifyRequest } from 'fastify';
+import { trim } from '@corral/protocol';
 import { adminAcceptsClients } from '../../config/check-security.ts';
 import type { Config } from '../../config/load.ts';
 import { tooManyGuesses } from '../../security/login-throttle.ts';
@@ -35,8 +36,8 @@ export function callerOf(request: FastifyRequest, config: Config): Caller {
 }
 
 export function credentialOf({ authorization = '', callerAddress: address, subject }: Caller): Credential {
-  const [, scheme, credential] = /^([^ ]*)(.*)$/s.exec(authorization.trim())!;
-  return { scheme, credential: credential.trim(), address, subject };
+  const [, scheme, credential] = /^([^ ]*)(.*)$/s.exec(trim(authorization))!;
+  return { scheme, credential: trim(credential), address, subject };
 }
 
 export function identify(facts: ServerStatus, caller: Caller): Verdict {
