@@ -1,7 +1,6 @@
 // The environment of `corral server`, which executes no start file.
 
 import { dirname, resolve } from 'node:path';
-import type { JavaOption } from '@corral/server';
 import type { ProcessState } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { codeOf, isImageConfig } from './files.ts';
@@ -40,15 +39,10 @@ export async function plainServerEnv(
       `${opaque.join(', ')}: may hold security settings that corral server cannot evaluate; use zkServer, or pass all of the -D properties, and nothing else, in SERVER_JVMFLAGS`,
     );
   const variables = unreadVariables([...jvmVariables, ...foreignVariables], env);
-  const unread = [...(isChosen ? stillReported(files) : files), ...variables];
+  // A warning still names a replaced file, by its entry without text.
+  const unread = [...(isChosen ? files.filter(({ text }) => text === '') : files), ...variables];
   return serverEnv({ env, unread: compareWithRunning(unread, configFile, cwd) });
 }
-
-/** Replaced files only cause warnings. Before 0.3.0, `init --from` left preferIPv4Stack out of their replacement. */
-const stillReported = (options: readonly JavaOption[]): JavaOption[] =>
-  options
-    .filter(({ text }) => text === '' || text.startsWith('-Djava.net.preferIPv4Stack='))
-    .map((option) => ({ ...option, isShared: true }));
 
 /** True if the file is unreadable, or takes options from another file or a command. */
 function isOpaque(file: string): boolean {

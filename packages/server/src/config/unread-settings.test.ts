@@ -14,12 +14,7 @@ test('each property that changes the server is refused, with a line that has the
   const defaults = start('');
   let count = 0;
   for (const [name, { key, from, status, kind }] of rows) {
-    if (
-      status === 'later' ||
-      ['auditFile', 'isIpv4Only', 'multiReadBytesMax'].includes(name) ||
-      /(^|\.)ssl\./.test(key)
-    )
-      continue;
+    if (status === 'later' || name === 'auditFile' || /(^|\.)ssl\./.test(key)) continue;
     const flagOf = (text: string): string => `-D${from === 'plain' ? '' : 'zookeeper.'}${key}=${text}`;
     const value = ['true', 'false', 'yes', 'no', '7', '7000000', 'a:b'].find(
       (text) =>
@@ -44,8 +39,6 @@ const digest = '-Dzookeeper.DigestAuthenticationProvider.superDigest=super:';
 test.each([
   ['-Dzookeeper.extendedTypesEnabled=false', '', ''],
   ['-Dzookeeper.skipACL=YES', '', ''],
-  ['-Djava.net.preferIPv4Stack=true', '', ''],
-  ['-Dzookeeper.multiRead.maxResponseBytes=7', '', ''],
   ['-Dzookeeper.maxBatchSize=9', '', ''],
   ['-Dzookeeper.ssl.keyStore.location=unused', '', ''],
   ['-Djute.maxbuffer=0x400000', '-Djute.maxbuffer=4194304', ''],

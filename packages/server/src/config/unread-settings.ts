@@ -28,10 +28,7 @@ interface Difference {
 /** Without these, a restored demand for a login would lock every client out. */
 const loginSettings: readonly SettingName[] = ['jaasFile', 'saslSection', 'usersFile', 'enforceAuthSchemes'];
 
-/** Earlier releases started without these, so they only complete the advice of another refusal. */
-const onceIgnored: readonly SettingName[] = ['isIpv4Only', 'multiReadBytesMax'];
-
-export function checkUnreadSettings(draft: Draft, collected: Collected, { listDir, env }: LoadInput): void {
+export function checkUnreadSettings(draft: Draft, collected: Collected, { listDir }: LoadInput): void {
   const differences = collected.unread.flatMap((entry) => differenceOf(entry, draft, collected) ?? []);
   const lost = differences.filter(({ name, entry }) => isLost(draft, name, entry.value));
   const files = listDir(join(draft.values.dataDir, 'version-2'));
@@ -49,14 +46,11 @@ export function checkUnreadSettings(draft: Draft, collected: Collected, { listDi
     if (lost.includes(difference)) return true;
     return entry.isShared !== true && (isTakeover(entry) || (lost.length > 0 && loginSettings.includes(name)));
   });
-  const isRefused = problems.length > 0 || needed.some(({ name }) => !onceIgnored.includes(name));
   for (const difference of differences) {
-    const { entry, name, key, used } = difference;
+    const { entry, key, used } = difference;
     const effect = used === undefined ? `sets ${key}` : `gives ${key} another value than ${used.where}`;
     const text = `${entry.where} is not applied by this way of starting, and ${effect}`;
-    if (isRefused && needed.includes(difference)) problems.push(`${text}. ${adviceOn(difference, collected)}`);
-    else if (name === 'isIpv4Only' && !draft.values.isIpv4Only && used === undefined)
-      draft.notices.push(`${text}, so the server may accept IPv6 too. ${ipv4Advice(difference, collected, env)}`);
+    if (needed.includes(difference)) problems.push(`${text}. ${adviceOn(difference, collected)}`);
     else draft.notices.push(text);
   }
   draft.problems.push(...new Set(problems));
@@ -102,12 +96,6 @@ function adviceOn(difference: Difference, { unread, startFile }: Collected): str
   if (rival !== undefined && !isCertain)
     return `Of this value and the other in ${rival.where}, remove the one that the last server did not use`;
   return `${used === undefined ? doubt : `Remove it from ${used.where}. `}${lineToAdd(difference, startFile)}`;
-}
-
-/** SERVER_JVMFLAGS may come from an EnvironmentFile of systemd, which ignores a line with `export`. */
-function ipv4Advice(difference: Difference, { startFile }: Collected, env: LoadInput['env']): string {
-  if (startFile !== undefined || env['SERVER_JVMFLAGS'] === undefined) return lineToAdd(difference, startFile);
-  return `Add to SERVER_JVMFLAGS, which init --from sets in corral.env: -D${difference.key}=true`;
 }
 
 function lineToAdd({ name, key, entry }: Difference, startFile: string | undefined): string {

@@ -54,6 +54,7 @@ function follow(refusal: string): Record<string, string> {
 describe('beside a running ZooKeeper', () => {
   test.each([
     ['a setting', script, [audit], [audit], { auditEnabled: true }],
+    ['the restriction to IPv4', script, [], [ipv4], { isIpv4Only: true }],
     ['a plain property', script, [large], [large], { juteMaxBuffer: 4e6 }],
     ['an option of the shell', script, [], [large, audit], { juteMaxBuffer: 4e6, auditEnabled: true }],
     ['a space', script, [], ['-Djava.security.auth.login.config=/a b'], { jaasFile: '/a b' }],
@@ -81,13 +82,6 @@ describe('beside a running ZooKeeper', () => {
     await zkServer('restart');
   });
 
-  test('only the doctor insists on IPv4', async () => {
-    await runApache([ipv4]);
-    expect((await zkServer('restart')).isIpv4Only).toBe(false);
-    follow(await problems());
-    expect([await problems(), (await zkServer('restart')).isIpv4Only]).toEqual(['', true]);
-  });
-
   test('the doctor names a pid file of the old script', async () => {
     put(script, `MAIN=${mainClass}\nZOOPIDFILE="$ZOO_DATADIR/zookeeper_server.pid"\nZOOPIDFILE=own.pid`);
     expect(await problems()).toBe('');
@@ -106,15 +100,11 @@ describe('beside a running ZooKeeper', () => {
     expect(await problems()).toBe('');
   });
 
-  test.each([[[ipv4]], [[]]])(
-    'with %j in java.env, the doctor tells how corral server stays on IPv4',
-    async (flags) => {
-      setIn('conf/java.env', ...flags);
-      await runApache([ipv4]);
-      const [note] = /^note corral server would accept IPv6.*/m.exec(await doctor())!;
-      expect((await server(follow(note), 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
-    },
-  );
+  test('the doctor tells how corral server stays on IPv4', async () => {
+    await runApache([ipv4]);
+    const [note] = /^note corral server would accept IPv6.*/m.exec(await doctor())!;
+    expect((await server(follow(note), 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
+  });
 
   test.each(['snapshot.1', 'log.1'])('a %s that the server would refuse is a problem', async (name) => {
     mkdirSync(join(cwd, 'kept/version-2'), { recursive: true });
@@ -154,26 +144,8 @@ describe('without a running ZooKeeper', () => {
     expect((await server(env, 'conf/zoo.cfg')).config).toMatchObject({ juteMaxBuffer: 4e6, auditEnabled: true });
   });
 
-  test('a start that would lose only the restriction to IPv4 warns, with advice that restores it', async () => {
-    setIn('conf/java.env', ipv4);
-    const warnings = (await server({}, 'conf/zoo.cfg')).notices.join('\n');
-    expect(warnings).toContain('may accept IPv6 too');
-    expect((await server(follow(warnings), 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
-  });
-
-  test.each(['', large])('SERVER_JVMFLAGS="%s" of an older corral.env does not hide that warning', async (flags) => {
-    setIn('conf/java.env', large, audit, ipv4);
-    const warnings = (await server({ SERVER_JVMFLAGS: flags }, 'conf/zoo.cfg')).notices.join('\n');
-    expect(warnings).toContain('may accept IPv6 too');
-    expect(warnings).not.toContain('audit');
-    const [, added] = /Add to SERVER_JVMFLAGS.*: (.*)/.exec(warnings)!;
-    const { config, notices } = await server({ SERVER_JVMFLAGS: `${flags} ${added}` }, 'conf/zoo.cfg');
-    expect(config.isIpv4Only).toBe(true);
-    expect(notices.join()).not.toContain('preferIPv4Stack');
-  });
-
   test('the advice for corral server keeps IPv6 closed', async () => {
-    setIn('conf/java.env', large, ipv4);
+    setIn('conf/java.env', ipv4);
     const env = follow(await refusalOf(server({}, 'conf/zoo.cfg')));
     expect((await server(env, 'conf/zoo.cfg')).config.isIpv4Only).toBe(true);
   });

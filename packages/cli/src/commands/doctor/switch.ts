@@ -1,9 +1,8 @@
 // Finds the harm that a switch from a serving ZooKeeper would do. The server itself starts in all of these cases.
 
 import { isIP } from 'node:net';
-import { basename, dirname } from 'node:path';
 import type { Config, JavaOption, LoadedConfig } from '@corral/server';
-import { apacheOn, binDirBeside, optionsOf } from '../../installation/inspect.ts';
+import { apacheOn, binDirBeside } from '../../installation/inspect.ts';
 import type { Inspected } from '../../installation/inspect.ts';
 import { propertiesOf } from '../../installation/java-options.ts';
 import { pidFileEdits } from '../../installation/unread.ts';
@@ -40,11 +39,6 @@ export function switchProblems(loaded: LoadedConfig, java: Inspected, answer: An
   const minor = answer?.minor ?? (apache && Infinity);
   const problems = minor === undefined ? [] : loginProblems(loaded, java, minor);
   if (apache === undefined) return problems;
-  if (isIpv4Only(optionsOf(apache)) && mayOpenIpv6(loaded))
-    problems.push(
-      `the running ZooKeeper (process ${apache.pid}) has -D${ipv4}=true, without which Corral would accept IPv6 too. ` +
-        `Add to ${placeOf(java.startFile)}: ${ipv4Line}`,
-    );
   // The unit of `init --from` needs no pid file.
   const edits = java.isRunning ? [] : pidFileEdits(binDirBeside(loaded.configFile!));
   if (edits.length > 0 && readPid(pidFileIn(loaded.config.dataDir, java.env)) !== apache.pid)
@@ -66,9 +60,6 @@ export function plainIpv6Notes(plain: LoadedConfig, java: Inspected): string[] {
 
 const isIpv4Only = (options: readonly JavaOption[]): boolean =>
   propertiesOf(options).get(ipv4)?.toLowerCase() === 'true';
-
-const placeOf = (file: string | undefined): string =>
-  file === undefined ? "the server's environment" : `${basename(file)} in ${dirname(file)}`;
 
 function loginProblems({ config, sources }: LoadedConfig, java: Inspected, minor: number): string[] {
   return addedLogins(config, minor).map(({ name, text }) => {
