@@ -17,32 +17,25 @@ export interface Failure extends Pick<AdminResult, 'listener'> {
 /** The result of a request, as `AdminPorts` gives it. */
 export type Result = AdminResult & Pick<Failure, 'isSilent'>;
 
-type Code = Failure['code'];
-
-/** Rules that select the exit code from several failures. Scripts branch on it, so each command must keep its rule. */
-const codeRules = {
-  gravest: (codes) => (['NoAuth', 'Refused'] as const).find((code) => codes.includes(code)),
-  'first answer': (codes) => codes.find((code) => code !== 'ConnectFailed'),
-  last: (codes) => codes.at(-1),
-} satisfies Record<string, (codes: readonly Code[]) => Code | undefined>;
+/** Of several failures, the first of these selects the exit code. */
+const gravestFirst = ['NoAuth', 'Refused'] as const;
 
 interface AdminErrorOptions {
   readonly alternative?: string | undefined;
-  readonly codeOf?: keyof typeof codeRules;
 }
 
 /** Says what has failed. advice.ts derives from `failures` what would help; any error may have it as its cause. */
 export class AdminError extends Error {
   override readonly name: string = 'AdminError';
-  readonly code: Code;
+  readonly code: Failure['code'];
   readonly failures: readonly Failure[];
   readonly commands: readonly string[];
   /** What the command can do without an admin port. */
   readonly alternative: string | undefined;
 
-  constructor(failures: readonly Failure[], { alternative, codeOf = 'gravest' }: AdminErrorOptions = {}) {
+  constructor(failures: readonly Failure[], { alternative }: AdminErrorOptions = {}) {
     super(linesOf(failures).join('\n'));
-    this.code = codeRules[codeOf](failures.map(({ code }) => code)) ?? 'ConnectFailed';
+    this.code = gravestFirst.find((code) => failures.some((one) => one.code === code)) ?? 'ConnectFailed';
     this.failures = failures;
     this.commands = failures.flatMap(({ commands = [] }) => commands);
     this.alternative = alternative;

@@ -74,8 +74,7 @@ function merged(errors: readonly Error[]): Error[] {
   const failures = admin.flatMap((one) => one.failures);
   const unlisted = errors.filter((one) => one instanceof NotWhitelisted);
   return errors.flatMap((error): Error[] => {
-    if (error instanceof AdminError)
-      return error === admin.at(-1) ? [new AdminError(failures, { codeOf: 'last' })] : [];
+    if (error instanceof AdminError) return error === admin.at(-1) ? [new AdminError(failures)] : [];
     if (!(error instanceof NotWhitelisted)) return [error];
     const servers = unlisted.flatMap((one) => one.servers);
     return error === unlisted.at(-1) ? [new NotWhitelisted(error.word, servers)] : [];

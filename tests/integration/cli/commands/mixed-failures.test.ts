@@ -38,15 +38,11 @@ async function failing(line: string, admins: readonly string[]): Promise<number>
   return code;
 }
 
-it.each([
-  ['mntr', [4, 3, 1, 3, 4, 1]],
-  ['sessions', [4, 3, 1, 3, 4, 1]],
-  ['watchers', [4, 3, 1, 3, 4, 1]],
-  ['history /a', [4, 4, 1, 1, 1, 4]],
-  ['config get', [4, 4, 1, 1, 4, 4]],
-  ['session why 0x1', [4, 4, 1, 1, 4, 4]],
-])('%s exits with the codes of release 0.4.0', async (line, expected) => {
-  const codes: number[] = [];
-  for (const order of orders) codes.push(await failing(line, await Promise.all(order.map((one) => members[one]()))));
-  expect(codes).toEqual(expected);
-});
+it.each(['mntr', 'sessions', 'watchers', 'history /a', 'config get', 'session why 0x1'])(
+  '%s exits with the code of the gravest failure, in any order',
+  async (line) => {
+    const codes: number[] = [];
+    for (const order of orders) codes.push(await failing(line, await Promise.all(order.map((one) => members[one]()))));
+    expect(codes).toEqual([4, 4, 1, 1, 4, 4]);
+  },
+);

@@ -45,7 +45,7 @@ export const noteIn =
 
 export function together(errors: readonly SourceFailed[]): SourceFailed {
   const failures = errors.flatMap((error) => error.failures);
-  return new SourceFailed(failures, { codeOf: 'first answer' });
+  return new SourceFailed(failures);
 }
 
 const reaches = ['follows', 'behind', 'lost', 'foreign'] as const;

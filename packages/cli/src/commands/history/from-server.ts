@@ -50,7 +50,7 @@ export async function openMembers(
   );
   const found = results.filter((result): result is Member => !(result instanceof AdminError));
   const failed = results.flatMap((result) => (result instanceof AdminError ? result.failures : []));
-  if (found.length === 0) throw new AdminError(failed, { alternative: fromFiles, codeOf: 'first answer' });
+  if (found.length === 0) throw new AdminError(failed, { alternative: fromFiles });
   const [{ source, lastZxid, time, ttlNodes }] = found.sort((a, b) => b.lastZxid - a.lastZxid);
   const members = found.filter((member) => member.source === source);
   const archive: Archive = {
