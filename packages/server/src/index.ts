@@ -3,9 +3,8 @@
 /** Runs `corral server` until it ends. */
 export { runServer } from './lifecycle/run.ts';
 /** Interprets the command line of a server. */
-export { ConfigError } from './config/load.ts';
-export { loadConfig } from './aliases.ts';
-export type { Config, LoadedConfig } from './aliases.ts';
+export { ConfigError, loadConfig } from './config/load.ts';
+export type { Config, LoadedConfig } from './config/load.ts';
 export type { JavaOption, JavaOptions } from './config/java-options.ts';
 export { lookUpOwnHost, reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config-tools/review.ts';
 export type { ReviewedSetting } from './config-tools/review.ts';
@@ -36,7 +35,7 @@ export { reviewTree, reviewTreeSize, treeFindings } from './data-tools/doctor-tr
 export { voteFindings, voteNotes } from './data-tools/doctor-vote.ts';
 export { restoreVote } from './data-tools/restore-vote.ts';
 export { isUnused, planImport, runImport } from './data-tools/import.ts';
-export { Purger, dataDirInUse } from './aliases.ts';
+export { Purger } from './storage/purge.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './data-tools/inspect.ts';
 export type { LogFacts, SnapshotFacts } from './data-tools/inspect.ts';
 /** Client labels: the name, address and identities of the client behind each transaction. */

@@ -1,8 +1,7 @@
-// Rules that depend on a real file system: file times and hard links.
+// Rules that depend on a real file system: hard links.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { tempDir } from '../testing/temp-dirs.ts';
 import { NodeFiles } from './node-files.ts';
@@ -15,16 +14,6 @@ function scratch() {
   const dir = tempDir();
   return (...names: string[]) => join(dir, ...names);
 }
-
-test('the deprecated isNewer sees a restored file, even with its old modification time', async () => {
-  const at = scratch();
-  const files: { isNewer(file: string, other: string): boolean } = new NodeFiles();
-  for (const name of ['log.1', 'backup', 'newestLog']) fs.writeFileSync(at(name), 'x');
-  await sleep(150);
-  expect(files.isNewer(at('log.1'), at('newestLog'))).toBe(false);
-  fs.cpSync(at('backup'), at('log.1'), { preserveTimestamps: true });
-  expect(files.isNewer(at('log.1'), at('newestLog'))).toBe(true);
-});
 
 test('a truncation leaves the linked log whole', () => {
   const [at, files] = [scratch(), new NodeFiles()];

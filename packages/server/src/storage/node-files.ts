@@ -20,9 +20,6 @@ import { snapshotChunks } from './snapshot-chunks.ts';
 
 const chunkBytes = 1 << 20;
 
-/** Files that change within this time were probably changed by one command. */
-const sameMomentMs = 100;
-
 export function unlessMissing(error: unknown): undefined {
   if (errorCode(error) !== 'ENOENT') throw error;
   return undefined;
@@ -98,13 +95,6 @@ export class NodeFiles implements Files {
     protectSecret(to);
     this.sync(to);
     this.syncDir(path.dirname(to));
-  }
-
-  /** @deprecated File times do not show where a file came from, so recovery ignores them. */
-  isNewer(file: string, other: string): boolean {
-    const [a, b] = [fs.statSync(file), fs.statSync(other)];
-    const written = ({ birthtimeMs, mtimeMs }: fs.Stats): number => Math.max(birthtimeMs, mtimeMs);
-    return Math.max(written(a) - written(b), a.ctimeMs - b.ctimeMs) > sameMomentMs;
   }
 
   link(from: string, to: string): void {

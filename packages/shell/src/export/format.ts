@@ -27,7 +27,10 @@ export interface NodeJson {
   readonly sequence?: number | undefined;
 }
 
-/** Omits a counter that only counts the exported, non-sequential children, so that earlier releases can import the file. */
+/**
+ * Omits a counter that only counts the exported, non-sequential children. Otherwise, once a user has removed a child from the
+ * file, an import would have to raise that counter.
+ */
 function withNeededCounters(nodes: readonly NodeJson[]): NodeJson[] {
   const [children, numbered] = [new Map<string, number>(), new Set<string>()];
   for (const { path } of nodes) {

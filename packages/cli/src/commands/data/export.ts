@@ -36,7 +36,7 @@ export function registerExport(program: Command, context: Context): void {
       ]),
     )
     .option('--no-acl', 'omit ACLs; imported nodes will be open to all clients')
-    .option('--no-counters', 'omit sequence counters, which earlier releases cannot import')
+    .option('--no-counters', 'omit all sequence counters; used numbers may be issued again')
     .option('--skip-unreadable', 'leave out the subtrees that you may not read, and list them')
     .description('export a subtree as JSON, YAML or ndjson, with data, ACLs and times')
     .action(async (path: string, flags: ExportFlags, command: Command) => {

@@ -1,4 +1,4 @@
-// The rules by which a restore takes a delete or asks for one. Scripts depend on them, so they are frozen.
+// The rules by which a restore takes a delete or asks for one. Scripts depend on them, so a change is a breaking one.
 // docs/reference/restore.md lists the same cases.
 
 import { doubtsAbout, isBulk, isNear, isUnreverted, nearMs, seemsUnfinished } from './doubts.ts';

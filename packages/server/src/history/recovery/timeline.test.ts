@@ -80,7 +80,7 @@ const decisionOf = ({ deletion, deleters, targets, unclear, needsChoice, leftOut
   missing,
 });
 
-it('the defaults and doubts are those that 0.3.0 gave for the same histories', async () => {
+it('the defaults and doubts of seeded histories change only on purpose', async () => {
   const digest = createHash('sha256');
   const outcomes: Record<string, number> = {};
   for (const seed of seeds) {
@@ -92,7 +92,7 @@ it('the defaults and doubts are those that 0.3.0 gave for the same histories', a
       if (deletion === undefined) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
     }
   }
-  // Recorded with 0.3.0. The rules are frozen, so never record it with a later release.
+  // Another default makes `restore -y` write other nodes, so a new record needs a change note.
   expect([outcomes, digest.digest('hex')]).toEqual([
     {
       clear: 22,

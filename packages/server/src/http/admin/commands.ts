@@ -155,7 +155,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   {
     name: 'set_budgets',
     meaning:
-      'Sets `perAddress=N` and `perIdentity=N`, the settings `budget.*`, until this server restarts. Not in Apache.',
+      'Deprecated: use `set_settings`. Sets `perAddress=N` and `perIdentity=N`, the settings `budget.*`, until this server restarts. Not in Apache.',
     aliases: [],
     always: true,
     guard: 'changes',

@@ -22,7 +22,7 @@ export function change(facts: ServerStatus, query: Call['query'], describe: Call
   }
 }
 
-/** A legacy command that changes only the request rate limits budget.perAddress and budget.perIdentity. */
+/** Changes only the request rate limits budget.perAddress and budget.perIdentity. */
 export function setBudgets(
   facts: ServerStatus,
   query: Call['query'],
