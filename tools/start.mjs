@@ -62,7 +62,14 @@ const watch = setInterval(() => {
   forward('SIGTERM')();
 }, 500);
 
-const facts = { address: '', dataDir: '', console: '', adminUrls: /** @type {string[]} */ ([]), welcomed: false };
+const facts = {
+  address: '',
+  reach: '',
+  dataDir: '',
+  console: '',
+  adminUrls: /** @type {string[]} */ ([]),
+  welcomed: false,
+};
 
 createInterface({ input: server.stdout }).on('line', (text) => {
   const line = parsed(text);
@@ -75,6 +82,8 @@ createInterface({ input: server.stdout }).on('line', (text) => {
   if (line.clients !== undefined && line.dataDir !== undefined) {
     facts.address = line.clients;
     facts.dataDir = line.dataDir;
+    if (line.reach !== undefined)
+      facts.reach = '  (this machine only; to serve others: npm start -- --client-address 0.0.0.0)';
     // The admin server logs its start or failure shortly before or after this line.
     if (facts.adminUrls.length > 0) welcome();
     else setTimeout(welcome, 3000).unref();
@@ -111,7 +120,7 @@ async function adviseSecondServer() {
 /**
  * A line of the server's log.
  * @typedef {{ time: string, level: string, msg: string, clients?: string, dataDir?: string, urls?: string[],
- *   console?: string, consoleMode?: string }} Line
+ *   console?: string, consoleMode?: string, reach?: string }} Line
  */
 
 /** @param {string} text @returns {Line | undefined} */
@@ -138,7 +147,7 @@ function welcome() {
   const at = port === '2181' ? '' : ` -s 127.0.0.1:${port}`;
   const command = join('node_modules', '.bin', 'corral');
   const shownDir = relative(process.cwd(), facts.dataDir);
-  const lines = ['', 'Corral is running.', '', `  clients   ${facts.address}`];
+  const lines = ['', 'Corral is running.', '', `  clients   ${facts.address}${facts.reach}`];
   if (facts.console !== '') lines.push(`  console   ${facts.console}`);
   for (const url of facts.adminUrls) lines.push(`  admin     ${url}/commands  (metrics: ${url}/metrics)`);
   lines.push(

@@ -24,7 +24,7 @@ test('`npm start` prints the server addresses and suggests working commands', as
       output += String(chunk);
       if (output.includes(' get /hello\n')) break;
     }
-    expect(output).toContain(`127.0.0.1:${client}\n`);
+    expect(output).toContain(`clients   127.0.0.1:${client} `);
     expect(output).toContain('--client-address 0.0.0.0');
     expect(output).toContain(`http://127.0.0.1:${admin}/commands`);
     expect(output).toContain(`http://127.0.0.1:${admin}/ui/`);

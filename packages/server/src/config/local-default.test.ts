@@ -3,7 +3,7 @@ import { load, loadFile } from './testing/loading.ts';
 
 const tls = ['-DsecureClientPort=2281', '-Dssl.keyStore.location=key.pem', '-Dssl.trustStore.location=ca.pem'];
 const allPorts = [...tls, '-Dadmin.certificates=clients'];
-const members = [1, 2, 3].map((id) => `-Dserver.${id}=zk${id}:2888:3888`);
+const members = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888`).join(' ');
 const everywhere = [undefined, undefined, '0.0.0.0', '::'];
 
 test.each([
@@ -19,8 +19,8 @@ test.each([
   ['the variables of the image', allPorts, { ZOO_CONF_DIR: '/conf' }, everywhere],
   [
     'the lines of an ensemble',
-    [...allPorts, ...members, '-DinitLimit=5', '-DsyncLimit=2'],
-    { ZOO_MY_ID: '1' },
+    [...allPorts, '-DinitLimit=5', '-DsyncLimit=2'],
+    { ZOO_MY_ID: '1', ZOO_SERVERS: members },
     everywhere,
   ],
 ])('without a file, and with %s, the ports have their addresses', (_, argv, env, addresses) => {

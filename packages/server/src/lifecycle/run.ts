@@ -166,6 +166,7 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
     ...(securePort !== undefined && {
       tlsClients: formatHostPort({ host: config.secureClientPortAddress ?? '0.0.0.0', port: securePort }),
     }),
+    ...(config.isLocalByDefault && { reach: 'this machine only; to serve others, add --client-address 0.0.0.0' }),
     ...(config.threads > 0 && usesInternals() && { threads: config.threads }),
     node: process.versions.node,
     nodeInternals: usesInternals(),
@@ -173,8 +174,6 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
   const isServing = server.host.engine.isServing;
   const message = isServing ? 'serving clients' : 'listening; clients are served when there is a leader';
   logger.info({ ...where, dataDir: config.dataDir, config: configFile ?? 'defaults' }, message);
-  if (config.isLocalByDefault)
-    logger.info({}, 'only this machine can connect; to serve others, add --client-address 0.0.0.0 or use a zoo.cfg');
 }
 
 /** Opens the AdminServer. Runs before other ports open, as loading the HTTP library would stall clients and peers. */
