@@ -180,6 +180,12 @@ describe('corral init', () => {
   });
 });
 
+it('the manifest has the partition that Kubernetes 1.37 needs, and client certificates last five years', async () => {
+  await init('--ensemble', '3', '--tls');
+  expect(await text('kubernetes', 'corral.yaml')).toContain('rollingUpdate: { partition: 0 }');
+  expect(await text('README.txt')).toContain('corral certs issue NAME --days 1825');
+});
+
 it('deploy/ matches the templates', async () => {
   for (const [name, content] of deployFiles()) await expect(content).toMatchFileSnapshot(join(deploy, name));
 });
