@@ -1,5 +1,7 @@
 // Reads declaration files into a contract. File names, parameter names and inheritance leave no trace in it.
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import ts from 'typescript';
 import { asset } from '../../harness/places.ts';
 import { literalDefault } from './checkout.ts';
@@ -9,6 +11,8 @@ const isExternal = (symbol: ts.Symbol | undefined): boolean =>
   symbol?.declarations?.some((node) => node.getSourceFile().fileName.includes('/node_modules/')) ?? false;
 const isPrivate = (node: ts.Declaration | undefined): boolean =>
   node !== undefined && (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Private) !== 0;
+const isDeprecated = ({ declarations: nodes = [] }: ts.Symbol): boolean =>
+  nodes.some((node) => ts.getJSDocDeprecatedTag(node) !== undefined);
 const hasDefaults = (type: ts.Type): boolean =>
   (type as ts.GenericType).typeParameters?.every((one) => one.getDefault() !== undefined) ?? false;
 
@@ -74,6 +78,7 @@ class Reader {
     const members: Record<string, Member> = {};
     for (const member of type.getProperties()) {
       if (/^(#|prototype$)/.test(member.name) || isPrivate(member.valueDeclaration) || isExternal(member)) continue;
+      if (isDeprecated(member)) continue;
       const tag = member.getJsDocTags(checker).find(({ name }) => name === 'default');
       members[member.name.replace(/^__(@\w+)@\d+$/, '$1')] = {
         type: this.shape(checker.getTypeOfSymbol(member)),
@@ -99,7 +104,33 @@ class Reader {
   }
 }
 
-export function declarations(entries: readonly { name: string; types: string }[]): Contract {
+interface Entry {
+  readonly name: string;
+  /** Path of its declaration file. */
+  readonly types: string;
+  /** The exports that the docs show; by default, all. */
+  readonly shown?: readonly string[];
+}
+
+function entriesOf(checkout: string, library: string): Entry[] {
+  const dir = join(checkout, 'packages', library);
+  const manifest = readFileSync(join(dir, 'package.json'), 'utf8');
+  const { exports } = JSON.parse(manifest) as { exports: Record<string, { types: string }> };
+  return Object.entries(exports).map(([path, { types }]) => ({
+    name: `@corral/${library}${path.slice(1)}`,
+    types: join(dir, types),
+  }));
+}
+
+/** The entry points that the docs show. */
+export const documentedEntries = (checkout: string): Entry[] => [
+  ...['client', 'recipes', 'testing']
+    .flatMap((library) => entriesOf(checkout, library))
+    .filter(({ name }) => name !== '@corral/recipes/registration'),
+  { ...entriesOf(checkout, 'server').find(({ name }) => name === '@corral/server')!, shown: ['startServer'] },
+];
+
+export function declarations(entries: readonly Entry[]): Contract {
   const rootNames = entries.map(({ types }) => types);
   const program = ts.createProgram(rootNames, {
     strict: true,
@@ -110,11 +141,14 @@ export function declarations(entries: readonly { name: string; types: string }[]
   });
   const checker = program.getTypeChecker();
   const all = entries.flatMap((entry) =>
-    checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry.types)!)!).map((exported) => ({
-      name: `${entry.name} ${exported.name}`,
-      symbol: exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported,
-      isTypeOnly: exported.declarations?.some(ts.isTypeOnlyExportDeclaration),
-    })),
+    checker
+      .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry.types)!)!)
+      .filter((exported) => !isDeprecated(exported) && entry.shown?.includes(exported.name) !== false)
+      .map((exported) => ({
+        name: `${entry.name} ${exported.name}`,
+        symbol: exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported,
+        isTypeOnly: exported.declarations?.some(ts.isTypeOnlyExportDeclaration),
+      })),
   );
   const symbols = all.map(({ symbol }) => symbol);
   const reader = new Reader(checker, symbols);

@@ -1,15 +1,13 @@
-// Writes what one check observes to a file. It is a child program, because vitest would load sources instead of the build.
+// Writes one file of a record for a checkout. It is a child program, because vitest would load sources instead of the build.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { entryPoints } from './checkout.ts';
-import { records, releases } from './gate.ts';
 import { routes } from './routes.ts';
 import { script } from './script.ts';
 import type { Contract } from './shapes.ts';
 import { surface } from './surface.ts';
 
-const [checkout, release, check, file] = process.argv.slice(2);
+const [checkout, record, file, dir] = process.argv.slice(2);
 
 /** JSON with one line for each export and type. */
 function format({ roots, types }: Contract): string {
@@ -20,23 +18,20 @@ function format({ roots, types }: Contract): string {
   return `{"roots":{\n${lines(roots)}\n},"types":{\n${lines(types)}\n}}`;
 }
 
-/** Empty while a release is recorded: it promises only what it documents. */
-function recordedSurfaces(): string {
-  if (!existsSync(join(release, check))) return '';
-  return releases.map((name) => readFileSync(join(records, name, check), 'utf8')).join('');
+async function linesOf(source: AsyncIterable<string>): Promise<string[]> {
+  const lines: string[] = [];
+  for await (const line of source) lines.push(line);
+  return lines;
 }
 
 async function observe(): Promise<string> {
-  if (check === 'routes.json') return format(await routes(checkout));
-  if (check === 'declarations.json')
-    return format((await import('./declarations.ts')).declarations(entryPoints(checkout)));
-  const lines: string[] = [];
-  const isSurface = check === 'surface.txt';
-  for await (const line of isSurface
-    ? surface(checkout, recordedSurfaces())
-    : script(checkout, release, check.replace('.txt', '')))
-    lines.push(line);
-  return (isSurface ? [...new Set(lines)] : lines).join('\n');
+  if (file === 'routes.json') return format(await routes(checkout));
+  if (file === 'surface.txt') return [...new Set(await linesOf(surface(checkout)))].join('\n');
+  if (file !== 'declarations.json')
+    return (await linesOf(script(checkout, record, file.replace('.txt', '')))).join('\n');
+  // The compiler is slow to load.
+  const { declarations, documentedEntries } = await import('./declarations.ts');
+  return format(declarations(documentedEntries(checkout)));
 }
 
-writeFileSync(file, `${await observe()}\n`);
+writeFileSync(join(dir, file), `${await observe()}\n`);

@@ -2,14 +2,18 @@
 
 import { existsSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { checks, observe, records } from './gate.ts';
+import { documented, documentedFiles, observe, storedBy } from './gate.ts';
 
-const [checkout, release, added] = process.argv.slice(2);
-if (!release) throw new Error('usage: record.js CHECKOUT COMMIT [CHECK]');
-const dir = join(records, release);
-const done = join(dir, added ?? 'stored.tar.gz');
-if (existsSync(done)) throw new Error(`${done} is recorded already`);
-const wanted = added ? [added] : ['write.txt', ...checks];
-for (const check of wanted) rmSync(join(dir, check), { force: true });
-for (const check of wanted) console.log(`${check}\n${await observe(resolve(checkout), release, check, dir)}`);
-rmSync(join(dir, 'write.txt'), { force: true });
+const [what, checkout, commit] = process.argv.slice(2);
+
+async function record(dir: string, files: readonly string[]): Promise<void> {
+  for (const file of files) console.log(`${file}\n${await observe(resolve(checkout), dir, file, dir)}`);
+}
+
+if (what === 'docs' && checkout) await record(documented, documentedFiles);
+else if (what === 'data' && commit) {
+  const dir = storedBy(commit);
+  if (existsSync(join(dir, 'stored.tar.gz'))) throw new Error(`${dir} is recorded already`);
+  await record(dir, ['write.txt', 'read.txt']);
+  rmSync(join(dir, 'write.txt'));
+} else throw new Error('usage: record.js docs CHECKOUT, or record.js data CHECKOUT COMMIT');

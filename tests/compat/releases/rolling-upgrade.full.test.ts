@@ -19,7 +19,7 @@ type Builds = Record<number, Build>;
 const electionsMax = 20;
 
 test('an upgrade and a rollback lose no session and no acknowledged write, and the trees stay equal', async () => {
-  const checkouts: Record<Build, string> = { old: await buildOf(lastRelease), new: root };
+  const checkouts: Record<Build, string> = { old: await buildOf(lastRelease.commit), new: root };
   const builds: Builds = { 1: 'old', 2: 'old', 3: 'old' };
   const ensemble = await startEnsemble(3, {
     settings: { snapCount: 500, maxSessionTimeout: 120_000 },

@@ -1,7 +1,6 @@
 // Reads the OpenAPI document of a running server into a contract: a route is a function of parameters and a body.
 
 import { Server } from '../../harness/server.ts';
-import { eventually } from '../../harness/wait.ts';
 import { serverOf } from './checkout.ts';
 import type { Contract, Member, Shape } from './shapes.ts';
 
@@ -55,9 +54,7 @@ export async function routes(checkout: string): Promise<Contract> {
   const server = await Server.start(serverOf(checkout));
   const contract: Contract = { roots: {}, types: {} };
   try {
-    // Release ae08aaa opens the admin port after the client port.
-    const response = await eventually(() => fetch(`http://${server.address}:${server.adminPort}/api/v1/openapi.json`));
-    if (response.status === 404) return contract;
+    const response = await fetch(`http://${server.address}:${server.adminPort}/api/v1/openapi.json`);
     const { paths, components } = (await response.json()) as OpenApi;
     for (const [name, schema] of Object.entries(components.schemas)) contract.types[`${name}#0`] = shapeOf(schema);
     // Every error has this body.

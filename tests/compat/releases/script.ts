@@ -35,11 +35,6 @@ const views: Record<string, (output: string) => string[]> = {
   words: (output) => matches(output, /[^\s,]+/g),
   values: (output) => leaves(JSON.parse(output || '{}')).map(([path, value]) => `${path} = ${JSON.stringify(value)}`),
   records: (output) => views['values'](`[${matches(output, /.+/g).join()}]`),
-  fields: (output) =>
-    leaves(JSON.parse(output || '{}')).map(
-      ([path, value]) => `${path.replace(/\.-?\d[^.]*/g, '[]')}: ${value === null ? 'null' : typeof value}`,
-    ),
-  metrics: (output) => [...matches(output, /^# TYPE (.*)/gm), ...matches(output, /^\w+\{\w+/gm)],
 };
 
 const filesIn = (dir: string): string[] => readdirSync(dir, { recursive: true, encoding: 'utf8' }).sort();

@@ -37,10 +37,8 @@ export interface Contract {
 type Flow = 'in' | 'out' | 'unknown';
 
 const reversed = { in: 'out', out: 'in', unknown: 'unknown' } as const;
-/** Programs get these from Corral and only pass them back. Every new setting adds a member to them. */
-const produced = ['Config', 'LoadedConfig'];
-/** Programs implement these, although functions also accept their earlier shapes. */
-const implemented = ['Clock', 'Context'];
+/** Programs implement these, although no function takes exactly this type. */
+const implemented = ['Clock'];
 /** Types that a union must not gain. */
 const breakingAdditions: Record<Flow, Shape[]> = {
   in: [],
@@ -98,7 +96,7 @@ class Comparison {
     if (!this.#compared.has(key)) {
       // Ends the recursion of a type that refers to itself.
       this.#compared.set(key, []);
-      const found = this.#structure(before, after, before.isClass || produced.includes(nameOf(old)) ? 'out' : flow);
+      const found = this.#structure(before, after, before.isClass ? 'out' : flow);
       // A break in a named type is reported once, not at each use.
       if (nameOf(old) && nameOf(old) === nameOf(now)) for (const text of found) this.breaks.add(nameOf(old) + text);
       else this.#compared.set(key, found);

@@ -200,7 +200,7 @@ test('every recipe has an exercise', () => {
 });
 
 test('both releases share every recipe through a kill of the leader', async () => {
-  const previous = await librariesOf(lastRelease, tempDir());
+  const previous = await librariesOf(lastRelease.commit, tempDir());
   const ensemble = await startEnsemble(3, { settings: { extendedTypesEnabled: true } });
   const open = async (libraries: Libraries): Promise<Side> => {
     const zk = await libraries.client.connect(ensemble.connectString, { sessionTimeout: 40_000, callTimeout: 60_000 });

@@ -1,22 +1,22 @@
-// Lists the exports, commands, settings and reference tables of a checkout as facts, one per line.
+// Lists the commands, settings and reference tables of a checkout as facts, one per line.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Cli from '@corral/cli';
 import type * as ServerPackage from '@corral/server';
 import { run } from '../../harness/process.ts';
-import { binOf, corral, entryPoints, literalDefault, load } from './checkout.ts';
+import { binOf, corral, literalDefault, load } from './checkout.ts';
 
 export const matches = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map((match) => match[1] ?? match[0]);
 const quoted = (text: string): string[] => matches(text, /`([^`]+)`/g);
 
-/** The table rows of a generated page. Another test keeps these pages equal to the code. */
-function rows(checkout: string, page: string): string[][] {
-  const file = join(checkout, 'docs', 'reference', page);
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  return matches(text, /^\| ([`\d-].*) \|$/gm).map((row) => row.split(' | '));
-}
+/** A generated page. Another test keeps these pages equal to the code. */
+const textOf = (checkout: string, page: string): string =>
+  readFileSync(join(checkout, 'docs', 'reference', page), 'utf8');
+
+const rows = (checkout: string, page: string): string[][] =>
+  matches(textOf(checkout, page), /^\| ((?:`|-?\d).*) \|$/gm).map((row) => row.split(' | '));
 
 async function* commands(checkout: string, path: string[]): AsyncGenerator<string> {
   const argv = [...path, '--help'];
@@ -47,64 +47,30 @@ async function* commands(checkout: string, path: string[]): AsyncGenerator<strin
   }
 }
 
-async function* settings(checkout: string, recorded: string): AsyncGenerator<string> {
-  const { loadConfig, ConfigError } = await load<typeof ServerPackage>(checkout, '@corral/server');
-  const configWith = (spelling: string, value: string): string[] => {
-    const isVariable = /^[A-Z\d_]+$/.test(spelling);
-    const line = `${spelling}=${value}`;
-    const file = `dataDir=/data\nclientPort=2181\n${/^\w/.test(spelling) ? line : ''}`;
-    try {
-      const { config, ignored } = loadConfig({
-        argv: isVariable ? [] : ['/zoo.cfg', ...(spelling.startsWith('-') ? [line] : [])],
-        env: isVariable ? { [spelling]: value } : {},
-        cwd: '/',
-        readFile: (path) => (path === '/zoo.cfg' ? file : undefined),
-        listDir: () => [],
-      });
-      if (spelling && ignored.some(({ reason }) => reason.startsWith('unknown key'))) return [];
-      const plain = (_: string, one: unknown): unknown =>
-        one instanceof Set ? [...one] : typeof one === 'bigint' ? `${one}` : one;
-      return Object.entries(config).map(([key, one]) => `${key}=${JSON.stringify(one, plain)}`);
-    } catch (error) {
-      if (error instanceof ConfigError) return [];
-      throw error;
-    }
-  };
-  // With a file, and without one: an empty variable counts as unset.
-  const defaults = new Set([...configWith('', ''), ...configWith('ZOO_TICK_TIME', '')]);
-  // The tree's limit follows the memory of the machine.
-  for (const value of defaults) if (!value.startsWith('treeBytesMax=')) yield `setting default ${value}`;
-  const trials = new Set(matches(recorded, /^setting (\S+=\S+) loads$/gm));
-  for (const [names, , kind = '', , hot] of rows(checkout, 'settings.md')) {
-    const spellings = quoted(names);
-    if (hot === 'yes') yield `setting ${spellings[0]} is hot`;
-    for (const unit of matches(kind, /\w*(?:seconds|minutes|hours|bytes)/g))
-      yield `setting ${spellings[0]} is in ${unit}`;
-    const samples = /^one of (.*)/.exec(kind)?.[1].split(', ') ?? (kind.includes('number') ? ['1', '7000'] : ['true']);
-    if (kind === 'true or false') samples.push('false');
-    for (const spelling of spellings) {
-      yield `setting ${spelling}`;
-      for (const sample of samples) trials.add(`${spelling}=${sample}`);
-    }
-  }
-  for (const trial of trials) {
-    const [spelling, sample] = trial.split('=');
-    const values = configWith(spelling, sample);
-    if (values.length > 0) yield* [`setting ${spelling}`, `setting ${trial} loads`];
-    yield* values.filter((value) => !defaults.has(value)).map((value) => `setting ${trial} gives ${value}`);
+function* settings(checkout: string): Generator<string> {
+  for (const [names, fallback, kind, used, hot] of rows(checkout, 'settings.md')) {
+    const subjects = quoted(names).map((spelling) => `setting ${spelling}`);
+    yield* subjects;
+    // The last table has the keys without effect.
+    if (kind === undefined) continue;
+    const [subject] = subjects;
+    yield `${subject} defaults to ${literalDefault(fallback)}`;
+    if (used === 'yes') yield `${subject} is used`;
+    if (hot === 'yes') yield `${subject} is hot`;
+    for (const unit of matches(kind, /\w*(?:seconds|minutes|hours|bytes)/g)) yield `${subject} is in ${unit}`;
+    for (const choice of /^one of (.*)/.exec(kind)?.[1].split(', ') ?? []) yield `${subject} accepts ${choice}`;
   }
 }
 
-/** The settings in `recorded` are tried too, even if the reference no longer lists them. */
-export async function* surface(checkout: string, recorded: string): AsyncGenerator<string> {
-  // The vitest entry loads only inside vitest. Its declarations are compared like the others.
-  for (const { name } of entryPoints(checkout).filter((entry) => !entry.name.endsWith('/vitest')))
-    for (const [key, value] of Object.entries(await load<object>(checkout, name)))
-      yield `export ${name} ${key}: ${typeof value}`;
-  const { exitCodes } = await load<typeof Cli>(checkout, '@corral/cli');
+export async function* surface(checkout: string): AsyncGenerator<string> {
+  const { exitCodes } = await load<typeof Cli>(checkout, 'cli');
   for (const [name, code] of Object.entries(exitCodes)) yield `exit code ${name}=${code}`;
   yield* commands(checkout, []);
-  yield* settings(checkout, recorded);
+  yield* settings(checkout);
+  const { wordNames } = await load<typeof ServerPackage>(checkout, 'server');
+  for (const word of wordNames) yield `word ${word}`;
+  const values = readFileSync(join(checkout, 'deploy', 'helm', 'corral', 'values.yaml'), 'utf8');
+  for (const name of matches(values, /^(\w+):/gm)) yield `chart value ${name}`;
   for (const [names] of rows(checkout, 'metrics.md')) yield* quoted(names).map((name) => `metric ${name}`);
   for (const [code, name] of rows(checkout, 'errors.md')) yield* quoted(name).map((one) => `error ${one}=${code}`);
   for (const [names, second] of rows(checkout, 'http-api.md'))

@@ -2,20 +2,19 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { connect } from '@corral/client';
 import { queue } from '@corral/recipes';
 import { expect, it, onTestFinished } from 'vitest';
+import { releases } from '../../compat/releases/gate.ts';
 import { startServer } from '../../harness/fixtures.ts';
-import { asset, program } from '../../harness/places.ts';
+import { program } from '../../harness/places.ts';
 import { start, stop } from '../../harness/process.ts';
 import { until } from '../../harness/wait.ts';
 import { onRelease } from './earlier-release.ts';
 
 const worker = program('tests/faults/queue/fetch-worker.ts');
-const releases = readdirSync(asset('tests/compat/releases/test-data')).filter((name) => !name.startsWith('.'));
 const all = [...Array(3000).keys()];
 const restarts = 30;
 const share = all.length / restarts;

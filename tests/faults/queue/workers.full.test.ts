@@ -3,14 +3,15 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@corral/client';
 import { queue } from '@corral/recipes';
 import { expect, it, onTestFinished } from 'vitest';
+import { releases } from '../../compat/releases/gate.ts';
 import { startServer, tempDir } from '../../harness/fixtures.ts';
-import { asset, program } from '../../harness/places.ts';
+import { program } from '../../harness/places.ts';
 import { start, stop } from '../../harness/process.ts';
 import { until } from '../../harness/wait.ts';
 import { onRelease } from './earlier-release.ts';
@@ -96,8 +97,6 @@ it.each([0, 10])(
     expect(interrupted.length > 0, 'only a kill uses up an attempt').toBe(kills > 0);
   },
 );
-
-const releases = readdirSync(asset('tests/compat/releases/test-data')).filter((name) => !name.startsWith('.'));
 
 it.each(releases)(
   'a worker of release %s shares the queue and respects the backoff',
