@@ -50,5 +50,6 @@ export type { JavaKerberosLogin } from './security/java-client.ts';
 export { daysUntil } from './security/security.ts';
 export { readCertificates, readKeyPair } from './security/stores.ts';
 export { ownCredentials } from './security/tls-context.ts';
+export { hashOfCas } from './security/trust-summary.ts';
 export { readUsersFile, usersFileLine } from './security/users.ts';
 export { hostsOf, subjectOf } from './security/x509.ts';

@@ -1,6 +1,6 @@
 // A certificate authority of any age, and a server that uses it, for one test.
 
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAuthority, issue, keyStoreOf, revocationList } from '@corral/server/authority';
 import { onTestFinished } from 'vitest';
@@ -28,7 +28,9 @@ export async function agedAuthority(caDaysLeft: number, holders: Readonly<Record
     writeFileSync(file(`${name}.pem`), keyStoreOf(credentials));
   }
   const corral = (line: string): Promise<Ran> => {
-    const stores = ['ca', ...Object.keys(holders)].map((name) => file(`${name}.pem`));
+    const stores = ['ca', ...Object.keys(holders)]
+      .map((name) => file(`${name}.pem`))
+      .filter((store) => existsSync(store));
     const files = Object.fromEntries(stores.map((store) => [store, readFileSync(store)]));
     return runLine(line.split(' '), { files }, { CORRAL_CONFIG: file('contexts.json') });
   };

@@ -155,6 +155,7 @@ const alert = z.object({
       'trust',
       'revocations',
       'tls',
+      'admission',
       'clientExpiring',
       'clientExpired',
       'adminClosed',

@@ -82,6 +82,7 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
   trust: ['各成员在 {prefix}.trustStore 中信任的 CA 不一致：{groups}', copyAdvice],
   revocations: ['各成员在 {prefix}.crl 中的吊销列表不一致，部分成员会接受已吊销的证书：{groups}', copyAdvice],
   tls: ['{address} 的 TLS 有问题：{problem}'],
+  admission: ['{address} 的登录有问题：{problem}'],
   clientExpiring: ['{address} 的某个客户端的证书将在 {days} 天后过期', clientAdvice],
   clientExpired: ['{address} 的某个客户端的证书已过期', clientAdvice],
   adminClosed: [

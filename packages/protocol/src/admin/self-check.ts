@@ -11,6 +11,8 @@ export interface SelfCheck {
   readonly edited: readonly string[];
   /** Files that could not be reloaded, and certificates with which it cannot join the ensemble. */
   readonly tls_problems: readonly string[];
+  /** Why it admits nobody, or a revoked certificate. */
+  readonly access_failures: readonly string[];
   /** True if its configuration opens the admin port to other machines. */
   readonly is_admin_open: boolean;
   /** The time of the last fsync, and the median of the last minutes. */

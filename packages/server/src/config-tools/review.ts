@@ -46,7 +46,8 @@ function reviewed(loaded: LoadedConfig): Reviewed[] {
   const { config, sources, ignored, ensemble } = loaded;
   const notices = [...loaded.notices, ...unwritableConfigNotes(loaded)];
   const security = new Security({ config, ensemble });
-  const problems = security.joinProblems();
+  const failures = security.accessProblems().filter(({ isFailure }) => isFailure);
+  const problems = [...security.joinProblems(), ...failures.map(({ text }) => text)];
   const used = rows
     .filter(([name]) => sources[name] !== 'default')
     .map(([name, row]) => `${sources[name]}: ${row.key}=${valueText(row, config[name])}`);
@@ -58,10 +59,12 @@ function reviewed(loaded: LoadedConfig): Reviewed[] {
   return [
     ...[...used, ...members].map((text): Reviewed => ({ level: 'ok', text })),
     ...ignored.map(({ key, reason }): Reviewed => ({ level: 'note', text: `${key} has no effect: ${reason}` })),
-    ...[...notices, ...audit, ...security.warnings(), ...security.refusedPeers()].map((text): Reviewed => ({
-      level: problems.includes(text) ? 'problem' : 'note',
-      text,
-    })),
+    ...[...notices, ...audit, ...security.warnings(), ...security.withoutLists(), ...security.refusedPeers()].map(
+      (text): Reviewed => ({
+        level: problems.includes(text) ? 'problem' : 'note',
+        text,
+      }),
+    ),
   ];
 }
 

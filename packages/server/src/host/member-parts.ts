@@ -141,7 +141,7 @@ export function memberParts(
   { config, configFile }: LoadedConfig,
   membership: Membership,
   held: HeldPorts,
-  { memberTls, memberLogins }: Pick<Security, 'memberTls' | 'memberLogins'>,
+  { memberTls, memberLogins, memberHolders }: Pick<Security, 'memberTls' | 'memberLogins' | 'memberHolders'>,
 ): Omit<MemberParts, 'moveClients'> {
   const canKeep = config.reconfigEnabled && configFile !== undefined;
   const { tickTimeMs, initLimitTicks, connectToLearnerMasterLimitTicks } = config;
@@ -159,6 +159,7 @@ export function memberParts(
       isIpv4Only: config.isIpv4Only,
       tls: memberTls && { ...memberTls, dials: config.sslQuorum, isUnified: config.quorumPortUnification },
       logins: memberLogins,
+      holders: memberHolders,
       // With reconfig, a joining server is not in any configuration yet, so its address is unknown.
       known: new PeerAllowlist(config.quorumAllowedAddresses ?? (config.reconfigEnabled ? 'any' : undefined)),
     },

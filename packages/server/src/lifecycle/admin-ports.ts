@@ -62,6 +62,7 @@ export class AdminPorts {
       audit: audit?.record,
       recentAudit: audit?.recent ?? [],
       saslUsers: security.userNames,
+      holders: security.clientHolders,
       onError: this.#requestFailed,
     });
   }

@@ -17,6 +17,10 @@ import { ClientListener } from '../net/client-listener.ts';
 import { FairReads } from '../net/fair-reads.ts';
 import { MainSockets } from '../net/main-sockets.ts';
 import type { TlsInfo } from '../net/tls.ts';
+import type { Chain } from '../security/chains.ts';
+import { saslUsersOf } from '../security/holders.ts';
+import type { Holder } from '../security/holders.ts';
+import type { Security } from '../security/security.ts';
 import type { Tls } from '../security/tls-context.ts';
 import { handshakeReporter } from '../logging/core-notes.ts';
 import { clientsMax } from '../metrics/process-gauges.ts';
@@ -28,6 +32,7 @@ import { timeShare } from '../util/time-share.ts';
 interface Server {
   readonly config: Config;
   readonly host: EngineHost;
+  readonly security: Security;
   /** Not read until a client connects, so it may be assigned late. */
   readonly facts: HostStatus;
 }
@@ -66,7 +71,8 @@ export function clientPort(
     ({ link }, bytes, start, end, isBulk) => host.received(link, bytes, start, end, isBulk),
     timeShare,
   );
-  return new ClientListener(
+  const chains = new WeakMap<Client, Chain>();
+  const listener = new ClientListener(
     {
       host: config.clientPortAddress,
       port: config.clientPort,
@@ -74,6 +80,7 @@ export function clientPort(
         host: config.secureClientPortAddress,
         port: config.secureClientPort,
         isUnified: config.clientPortUnification,
+        revokes: tls.revokes,
       },
       handshakes: {
         max: config.handshakesMax,
@@ -92,6 +99,7 @@ export function clientPort(
     {
       opened: (client, tlsInfo) => {
         reads.opened(client);
+        if (tlsInfo.chain !== undefined) chains.set(client, tlsInfo.chain);
         opened(server, client, tlsInfo);
       },
       // A client thread serves from its cache once the core has no request of the connection, so none may be held back.
@@ -110,6 +118,17 @@ export function clientPort(
       word: (client, bytes) => answerWord(server, client, bytes),
     },
   );
+  server.security.clientHolders.track('client port', () => holdersOf(listener, host, chains));
+  return listener;
+}
+
+function holdersOf({ connections }: ClientListener, host: EngineHost, chains: WeakMap<Client, Chain>): Holder[] {
+  const known = host.engine.inspect().connections;
+  return Array.from(connections, ([id, client]) => ({
+    chain: chains.get(client),
+    users: saslUsersOf(known.get(id)?.identities ?? []),
+    end: () => client.link.cut(),
+  }));
 }
 
 function opened({ config, host, facts }: Server, client: Client, tlsInfo: TlsInfo): void {

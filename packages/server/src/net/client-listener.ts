@@ -6,7 +6,8 @@ import type { Socket } from 'node:net';
 import { ChurnMap } from '@corral/core';
 import type { CachedAnswers, Link } from '@corral/core';
 import { tlsRefusals } from '@corral/protocol';
-import { joined, plainAddress } from './client.ts';
+import type { Tls } from '../security/tls-context.ts';
+import { joined, plainAddress, unheard } from './client.ts';
 import type { Client, Open, Sockets } from './client.ts';
 import { acceptHandles } from './handles.ts';
 import type { Handle } from './handles.ts';
@@ -25,6 +26,8 @@ interface SecurePorts {
   readonly port: number | undefined;
   /** Port unification: the plaintext port accepts TLS too. */
   readonly isUnified: boolean;
+  /** Asked after each handshake, which may have begun with older lists. */
+  readonly revokes: Tls['revokes'];
 }
 
 export interface ListenerOptions extends BindOptions {
@@ -190,7 +193,13 @@ export class ClientListener {
     if (secure === undefined || (kind === 'plain' && !secure.isUnified))
       return this.#open(sockets.plain(accepted), { isSecure: false });
     const { caller, done } = sockets.handshake(accepted, kind === 'plain' ? 'either' : 'tls');
-    this.handshakes.run(caller, done, ({ open, tlsInfo }) => this.#open(open, tlsInfo));
+    const address = plainAddress(caller.remoteAddress ?? '');
+    this.handshakes.run(caller, done, ({ open, tlsInfo }) => {
+      const { chain } = tlsInfo;
+      if (chain === undefined || !secure.revokes(chain)) return this.#open(open, tlsInfo);
+      this.#options.handshakes.failed(address, `certificate revoked (${chain.subject})`);
+      open(-1, unheard).link.cut();
+    });
   }
 
   #open(open: Open, tlsInfo: TlsInfo): void {

@@ -18,6 +18,11 @@ export type Remote = Pick<Client, 'address' | 'port'>;
 
 export type ClientEvents = Omit<LinkEvents, 'ended'>;
 
+const ignore = (): void => undefined;
+
+/** For a socket that is opened only to be closed. */
+export const unheard: ClientEvents = { received: ignore, drained: ignore, answered: ignore, closed: ignore };
+
 /** Starts serving a socket under this connection id. No event fires before it returns. */
 export type Open = (id: number, events: ClientEvents) => Client;
 

@@ -5,6 +5,8 @@ import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import type { PeerAddress, PeerPort } from '@corral/core';
 import { isAuthPacket } from '@corral/protocol';
+import type { Chain } from '../security/chains.ts';
+import type { Holder, Holders } from '../security/holders.ts';
 import type { MemberLogins } from '../security/users.ts';
 import { dialFailure, dialHost } from './dial-host.ts';
 import { Handshakes } from './handshakes.ts';
@@ -17,7 +19,7 @@ import { acceptSasl, dialSasl } from './peer-sasl.ts';
 import { timerMs } from '../util/timers.ts';
 import { readAcceptedInto, readEvents, readInto } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
-import { acceptTls, dialTls, startsTls } from './tls.ts';
+import { acceptTls, dialMember, startsTls } from './tls.ts';
 import type { Tls } from '../security/tls-context.ts';
 
 export interface PeerEvents {
@@ -46,6 +48,7 @@ export interface PeerNetworkOptions extends Pick<BindOptions, 'isIpv4Only'> {
   /** `dials`: outbound connections use TLS. `isUnified`: inbound plaintext is accepted too. */
   readonly tls?: (Tls & { readonly dials: boolean; readonly isUnified: boolean }) | undefined;
   readonly logins?: (() => MemberLogins) | undefined;
+  readonly holders?: Holders;
 }
 
 export type { HeldPorts };
@@ -72,6 +75,8 @@ const warnIntervalMs = 10_000;
 interface Secured {
   readonly socket: Socket;
   readonly rest: Uint8Array;
+  readonly chain?: Chain | undefined;
+  readonly user?: string | undefined;
 }
 
 const noBytes = new Uint8Array(0);
@@ -130,6 +135,7 @@ export class PeerNetwork {
   readonly #warnedAt: Record<PeerPort, number> = { election: -Infinity, quorum: -Infinity };
   readonly #readBuffer = new Uint8Array(readBufferBytes);
   readonly #waiting = new Set<Socket>();
+  readonly #holders = new WeakMap<Socket, Holder>();
   readonly handshakes: Handshakes;
   #nextId = 0;
   #isClosed = false;
@@ -151,6 +157,9 @@ export class PeerNetwork {
         isIpv4Only,
       });
     this.#listeners = { election: listeners('election'), quorum: listeners('quorum') };
+    options.holders?.track('quorum and election ports', () =>
+      [...this.#connections.values()].flatMap(({ socket }) => this.#holders.get(socket) ?? []),
+    );
   }
 
   get connections(): ReadonlyMap<number, PeerConnection> {
@@ -245,9 +254,22 @@ export class PeerNetwork {
 
   async #secureInbound(port: PeerPort, raw: Socket): Promise<Secured> {
     const { tls, logins, known } = this.#options;
-    const socket =
-      tls === undefined ? raw : (await acceptTls(raw, tls, { isUnified: tls.isUnified, hosts: known.hosts })).socket;
-    return { socket, rest: logins === undefined ? noBytes : await acceptSasl(socket, port, logins(), known.hosts) };
+    const { socket, chain } =
+      tls === undefined
+        ? { socket: raw, chain: undefined }
+        : await acceptTls(raw, tls, { isUnified: tls.isUnified, hosts: known.hosts });
+    const login = logins === undefined ? { rest: noBytes } : await acceptSasl(socket, port, logins(), known.hosts);
+    return this.#held({ socket, chain, ...login });
+  }
+
+  /** Remembers what the peer was admitted with. Throws if a reload during the handshake has withdrawn that. */
+  #held(secured: Secured): Secured {
+    const { socket, chain, user } = secured;
+    const { tls, logins } = this.#options;
+    if (chain !== undefined && tls!.revokes(chain)) throw new Error(`certificate revoked (${chain.subject})`);
+    if (user !== undefined && !logins!().users.has(user)) throw new Error(`the user ${user} was removed`);
+    this.#holders.set(socket, { chain, users: user === undefined ? [] : [user], end: () => socket.destroy() });
+    return secured;
   }
 
   #openInbound(port: PeerPort, socket: Socket, reads: Reads): boolean {
@@ -313,11 +335,10 @@ export class PeerNetwork {
 
   async #secureOutbound(port: PeerPort, raw: Socket, host: string): Promise<Secured> {
     const { tls, logins } = this.#options;
-    const socket = tls?.dials === true ? await dialTls(raw, tls, host) : raw;
-    return {
-      socket,
-      rest: port === 'quorum' && logins !== undefined ? await dialSasl(socket, logins(), host) : noBytes,
-    };
+    const { socket, chain } =
+      tls?.dials === true ? await dialMember(raw, tls, host) : { socket: raw, chain: undefined };
+    const rest = port === 'quorum' && logins !== undefined ? await dialSasl(socket, logins(), host) : noBytes;
+    return this.#held({ socket, chain, rest });
   }
 
   #authenticateElection(connection: PeerConnection, reads: Reads, dial: number, host: string): void {

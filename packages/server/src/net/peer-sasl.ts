@@ -78,14 +78,18 @@ class HandshakeReader {
   }
 }
 
-/** Authenticates a connecting member. Resolves to the protocol bytes read along with SASL; rejects on failure. */
+/**
+ * Authenticates a connecting member. Resolves to the protocol bytes read along with SASL, and to the user if the member
+ * has logged in with a password. Rejects on failure.
+ */
 export async function acceptSasl(
   socket: Socket,
   port: PeerPort,
   logins: MemberLogins,
   hosts: Iterable<string>,
-): Promise<Uint8Array> {
+): Promise<{ readonly rest: Uint8Array; readonly user: string | undefined }> {
   const reader = new HandshakeReader(socket, 'listener');
+  let user: string | undefined;
   const initialMessage =
     port === 'election' ? await reader.take((bytes) => parseInitialMessage(bytes, 0, bytes.length)) : undefined;
   if (logins.isRequired || (await reader.peek(isAuthPacket, initialMessage && AbortSignal.timeout(peekMs))) === true) {
@@ -101,10 +105,11 @@ export async function acceptSasl(
         throw new Error('reason' in step ? step.reason : "the peer's SASL user or password is wrong");
       }
       isAuthenticated = step.kind === 'proven';
+      if (step.kind === 'proven' && logins.key === undefined) user = step.user;
       socket.write(authPacket(isAuthenticated ? authStatus.success : authStatus.inProgress, step.token ?? noBytes));
     }
   }
-  return Buffer.concat([initialMessage?.bytes ?? noBytes, reader.finish()]);
+  return { rest: Buffer.concat([initialMessage?.bytes ?? noBytes, reader.finish()]), user };
 }
 
 /** The client side of `acceptSasl`. A success status counts only after the peer has authenticated itself. */

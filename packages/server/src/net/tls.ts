@@ -4,8 +4,10 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect } from 'node:tls';
-import type { PeerCertificate } from 'node:tls';
+import type { PeerCertificate, SecureContextOptions } from 'node:tls';
 import { withLazyIssuers } from '@corral/protocol';
+import { chainOf } from '../security/chains.ts';
+import type { Chain } from '../security/chains.ts';
 import { hostsOf, namesHost, namesOf, subjectOf } from '../security/x509.ts';
 import type { Tls } from '../security/tls-context.ts';
 import { isLoopback } from '../util/addresses.ts';
@@ -21,6 +23,8 @@ export interface TlsInfo {
   readonly subject?: string;
   /** The end of that certificate, in milliseconds since 1970. */
   readonly expiresAt?: number;
+  /** Only if the port has revocation lists. */
+  readonly chain?: Chain | undefined;
 }
 
 export interface Accepted extends TlsInfo {
@@ -57,6 +61,7 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   }
   if (policy.isPaced === true) await timeShare.slice('handshakes');
   if (raw.destroyed) throw new Error(unfinished);
+  const trust = tls.contextOptions();
   // tls.Server cannot take an existing context, so use a bare TLSSocket and check the verification result here.
   const socket = new TLSSocket(raw, {
     isServer: true,
@@ -68,7 +73,8 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   await handshake(socket, 'secure');
   const failure = (socket as TLSSocket & { ssl: { verifyError(): Error | null } }).ssl.verifyError();
   // Avoid getPeerX509Certificate: on Node 20 it leaks the peer's certificate chain.
-  const { raw: der, subject: names, valid_to: validTo }: Partial<PeerCertificate> = socket.getPeerCertificate();
+  const shown = socket.getPeerCertificate();
+  const { raw: der, subject: names, valid_to: validTo }: Partial<PeerCertificate> = shown;
   if (der === undefined) {
     if (tls.clientAuth === 'need') throw new Error(noCertificate);
     return { socket, isSecure: true };
@@ -82,13 +88,16 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   if (failure !== null) return refuse(`${reasonOf(failure)} (CN=${String(names?.CN ?? '').slice(0, 64)})`);
   // Parse the certificate only after its signature is verified.
   const subject = subjectOf({ raw: der });
+  const chain = hasLists(trust) ? chainOf(socket, trust, shown) : undefined;
   const certificate = tls.verifiesCallers && new X509Certificate(der);
   if (certificate && !(await matchesPeerAddress(certificate, remoteAddress, policy.hosts ?? [])))
     return refuse(
       `${describeHosts(certificate)}, not for the address that it connects from (${tls.prefix}.clientHostnameVerification)`,
     );
-  return { socket, isSecure: true, subject, expiresAt: Date.parse(validTo) };
+  return { socket, isSecure: true, subject, expiresAt: Date.parse(validTo), chain };
 }
+
+const hasLists = ({ crl = [] }: SecureContextOptions): boolean => [crl].flat().length > 0;
 
 async function isProbe(socket: TLSSocket, der: Buffer, { firstByteMs }: Tls): Promise<boolean> {
   const { remoteAddress = '', localAddress } = socket;
@@ -97,8 +106,16 @@ async function isProbe(socket: TLSSocket, der: Buffer, { firstByteMs }: Tls): Pr
   return Buffer.from(await firstBytes(socket, firstByteMs)).toString() === 'srvr';
 }
 
+/** Like `dialTls`, for a connection that lasts, and so must end if the peer's certificate is revoked. */
+export async function dialMember(raw: Socket, tls: Tls, host: string): Promise<Pick<Accepted, 'socket' | 'chain'>> {
+  const trust = tls.contextOptions('dialing');
+  const socket = await dialTls(raw, tls, host);
+  if (socket.destroyed) throw new Error(unfinished);
+  return { socket, chain: hasLists(trust) ? chainOf(socket, trust) : undefined };
+}
+
 /** Runs the client side of a TLS handshake. Like ZooKeeper, it sends neither SNI nor ALPN. */
-export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Socket> {
+export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<TLSSocket> {
   const { remoteAddress = '' } = raw;
   const socket = connect({
     socket: raw,

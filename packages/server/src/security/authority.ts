@@ -4,6 +4,7 @@ import 'reflect-metadata'; // must be imported before @peculiar/x509
 import { KeyObject, createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
+import { library, tags } from './asn1.ts';
 
 /** A certificate and its private key, in PEM. */
 export interface Credentials {
@@ -102,6 +103,15 @@ export async function issue(
   return credentialsOf(certificate, keys);
 }
 
+/**
+ * A list never loses an entry, so their count serves as its number. A list from an old copy of the CA's directory then
+ * does not pass for the newer one.
+ */
+function listNumber(count: number): x509.Extension {
+  const bytes = Buffer.from(library().integerToDer(count).getBytes(), 'latin1');
+  return new x509.Extension('2.5.29.20', false, Uint8Array.of(tags.integer, bytes.length, ...bytes));
+}
+
 /** Creates a CRL with `certs` and the entries of the CRL `before`. It expires with the CA. */
 export async function revocationList(
   authority: Credentials,
@@ -113,13 +123,14 @@ export async function revocationList(
     ...(before === undefined ? [] : new x509.X509Crl(before).entries),
     ...certs.map((cert) => new x509.X509Certificate(cert)),
   ];
+  const serials = [...new Set(revoked.map(({ serialNumber }) => serialNumber))];
   const { notBefore } = validity(0, Date.now());
   const list = await x509.X509CrlGenerator.create({
     ...signature,
     thisUpdate: notBefore,
     nextUpdate: end,
-    extensions: [keyIdentifier],
-    entries: [...new Set(revoked.map(({ serialNumber }) => serialNumber))].map((serialNumber) => ({
+    extensions: [keyIdentifier, listNumber(serials.length)],
+    entries: serials.map((serialNumber) => ({
       serialNumber,
       revocationDate: notBefore,
       reason: x509.X509CrlReason.privilegeWithdrawn,

@@ -11,16 +11,22 @@ import {
   hasClientTls,
   hasMemberTls,
   hasMetricsTls,
+  requiredSchemes,
 } from '../config/check-security.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
 import type { Logger } from '../logging/logger.ts';
+import { isRevoked } from './chains.ts';
 import { ClientCertificates } from './client-certificates.ts';
+import { Holders } from './holders.ts';
 import { ClientLogins } from './kerberos/client-logins.ts';
 import { Kerberos } from './kerberos/kerberos.ts';
 import { userMapper } from './kerberos/principals.ts';
 import { certificateProblems, namesToLookUp } from './member-certificates.ts';
+import { RemovedUsers } from './removed-users.ts';
+import { revocationProblems } from './revocation-problems.ts';
+import type { TlsProblem } from './revocation-problems.ts';
 import { describeExpiry, loadTlsContext, skippedProtocols, storeNames } from './tls-context.ts';
 import type { Expiry, Tls, TlsContext } from './tls-context.ts';
 import { acceptorFor, clientAcceptor, loadClientKey, loadClientUsers, loadMemberLogins } from './users.ts';
@@ -52,11 +58,15 @@ export class Security {
   readonly memberLogins: (() => MemberLogins) | undefined;
   readonly clientLogins = new ClientLogins();
   readonly clientCertificates = new ClientCertificates();
+  readonly clientHolders = new Holders((chain) => this.clientTls?.revokes(chain) === true);
+  readonly memberHolders = new Holders((chain) => this.memberTls?.revokes(chain) === true);
+  readonly #removedUsers = new Map<Holders, RemovedUsers>();
   readonly #kerberos: Kerberos;
   readonly #clients: WatchedFiles<ReturnType<typeof loadClients>>;
   readonly #loaded: SecurityConfig;
   readonly #watched: Pick<WatchedFiles<unknown>, 'poll' | 'problem'>[] = [];
   readonly #contexts = new Map<TlsSettings['prefix'], WatchedFiles<TlsContext>>();
+  readonly #settings: TlsSettings[] = [];
 
   /** Throws ConfigError when a file cannot be used. */
   constructor(loaded: SecurityConfig) {
@@ -78,12 +88,14 @@ export class Security {
     const clients = (this.#clients = this.#watch('users', [config.jaasFile, config.usersFile], () =>
       loadClients(config),
     ));
+    this.#removedUsers.set(this.clientHolders, new RemovedUsers(clients, () => clients.value.users));
     this.userNames = () => clients.value.users?.keys() ?? [];
     if (clients.value.kerberos !== undefined || clientAcceptor(config, () => clients.value.users) !== undefined)
       this.acceptSasl = () => this.#clientExchange();
     if (ensemble !== undefined && config.quorumSasl) {
       const logins = this.#watch('logins of members', [config.jaasFile], () => loadMemberLogins(config));
       this.memberLogins = () => ({ ...logins.value, kerberos: this.#kerberos });
+      this.#removedUsers.set(this.memberHolders, new RemovedUsers(logins, () => logins.value.users));
     }
   }
 
@@ -126,6 +138,8 @@ export class Security {
       loadTlsContext(settings, Date.now(), previous),
     );
     this.#contexts.set(prefix, context);
+    this.#settings.push(settings);
+    const sideOf = (role?: 'dialing') => (role === 'dialing' ? context.value.dialing : context.value);
     const { clientAuth, verifiesHosts, firstByteMs } = settings;
     const verifiesCallers = verifiesHosts && settings.verifiesCallers;
     return {
@@ -134,15 +148,24 @@ export class Security {
       verifiesHosts,
       verifiesCallers,
       firstByteMs,
-      context: (role) => (role === 'dialing' ? context.value.dialing : context.value).secureContext,
-      contextOptions: () => context.value.options,
+      context: (role) => sideOf(role).secureContext,
+      contextOptions: (role) => sideOf(role).options,
+      revokes: (chain) => isRevoked(chain, context.value.crls),
     };
+  }
+
+  #poll(logger: Logger, now: number): void {
+    const isReloaded = this.#watched.map((watched) => watched.poll(logger, now)).includes(true);
+    for (const holders of [this.clientHolders, this.memberHolders]) {
+      const removed = this.#removedUsers.get(holders)?.poll(logger, now) ?? new Set();
+      if (isReloaded || removed.size > 0) holders.review(removed, logger);
+    }
   }
 
   /** Polls the files, and logs the warnings now and once a day. Returns a function that stops both. */
   start(logger: Logger): () => void {
     const warn = (): void => this.warnings().forEach((warning) => logger.warn({}, warning));
-    const poll = (): void => this.#watched.forEach((watched) => watched.poll(logger, performance.now()));
+    const poll = (): void => this.#poll(logger, performance.now());
     const timers = [setInterval(warn, dayMs), ...(this.#watched.length > 0 ? [setInterval(poll, pollMs)] : [])];
     if (this.clientTls !== undefined) timers.push(this.clientCertificates.start(logger));
     if (this.#namesToLookUp.length === 0) warn();
@@ -188,6 +211,24 @@ export class Security {
       ...new Set(expired.map((expiry) => describeExpiry(expiry, now))),
       ...certificateProblems(this.#member, this.memberTls, context, sslQuorum),
     ];
+  }
+
+  /** The subset of `warnings` about files that lock peers out, or that admit a revoked certificate. */
+  accessProblems(now = Date.now()): TlsProblem[] {
+    const found = this.#settings.flatMap((one) => revocationProblems(one, this.#contexts.get(one.prefix)!, now));
+    const { users, kerberos } = this.#clients.value;
+    if (requiredSchemes(this.#loaded.config).join() === 'sasl' && kerberos === undefined && !users?.size)
+      found.push({ text: 'nobody is admitted: SASL is required of clients, but there are no users', isFailure: true });
+    return found;
+  }
+
+  /** Names the ports that ask for certificates, but on which none can be revoked. */
+  withoutLists(): string[] {
+    return this.#settings
+      .filter(
+        ({ prefix, crlFile, clientAuth }) => prefix !== 'metricsProvider.ssl' && !crlFile && clientAuth !== 'none',
+      )
+      .map(({ prefix }) => `${prefix}.crl.location is not set, so revoking a certificate has no effect`);
   }
 
   get #member(): Member | undefined {
@@ -243,7 +284,12 @@ export class Security {
     if (sessionPasswords !== 'keyed')
       problems.push(`session.passwords=${sessionPasswords} lets any client take over the session of another`);
     return [
-      ...new Set([...expiring, ...problems, ...this.joinProblems(now)]),
+      ...new Set([
+        ...expiring,
+        ...problems,
+        ...this.joinProblems(now),
+        ...this.accessProblems(now).map(({ text }) => text),
+      ]),
       ...(this.isOpenEnsemble ? [openEnsemble] : []),
     ];
   }

@@ -4,15 +4,18 @@ import { constants } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
 import { createSecureContext, getCiphers } from 'node:tls';
 import type { ConnectionOptions, SecureContext, SecureContextOptions } from 'node:tls';
+import { ConfigError } from '../config/load.ts';
 import type { Config } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
+import type { Chain } from './chains.ts';
+import { checkReplacement, lockoutOf, readCrls } from './crl-file.ts';
+import type { Authorities, Crl } from './crl-file.ts';
 import { chooseKey } from './key-choice.ts';
-import { pemBlocks } from './store-formats.ts';
 import { readKeyPairs, readTrusted } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
-import { readSecurityFile, readSecurityText, unusable } from './watched-files.ts';
-import { canDial, canServe, isCrlOf, nextUpdateOf, subjectOf } from './x509.ts';
+import { NotYetValid, readSecurityText, unusable } from './watched-files.ts';
+import { canDial, canServe, subjectOf } from './x509.ts';
 
 export interface Expiry {
   readonly what: string;
@@ -27,11 +30,14 @@ export interface TlsContext {
   readonly options: SecureContextOptions;
   readonly certificate: X509Certificate;
   /** The TLS context and certificate for outgoing connections to members, which may use a separate key. */
-  readonly dialing: Pick<TlsContext, 'secureContext' | 'certificate'>;
+  readonly dialing: Pick<TlsContext, 'secureContext' | 'options' | 'certificate'>;
   /** The trust anchors for incoming connections. */
   readonly trusted: readonly X509Certificate[];
   /** The certificates and CRLs whose expiry would break handshakes. */
   readonly expiries: readonly Expiry[];
+  /** The CAs of both directions. */
+  readonly authorities: Authorities;
+  readonly crls: readonly Crl[];
 }
 
 const versions = ['TLSv1.2', 'TLSv1.3'] as const;
@@ -54,40 +60,57 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
   const { serving, dialing } = rolesOf(settings, now);
   const { chain, trusted } = serving;
   const roles = settings.prefix === 'ssl.quorum' ? [serving, dialing()] : [serving];
-  const crls = settings.crlFile === undefined ? [] : readCrls(settings.crlFile, trusted);
-  const expiries = [...roles.flatMap((role) => role.expiries), ...crls];
+  const authorities = authoritiesOf(roles);
+  const crls = crlsOf(settings, authorities, now, previous);
+  const ofLists = crls.map((crl) => expiryOfList(crl, settings.crlFile!));
+  const expiries = [...roles.flatMap((role) => role.expiries), ...ofLists];
   const added = expiries.filter(({ what, at }) =>
     previous?.expiries.every((old) => old.what !== what || old.at !== at),
   );
-  const expired = [...crls, ...added].find(({ at }) => at <= now);
+  const expired = [...ofLists, ...added].find(({ at }) => at <= now);
   if (expired !== undefined) throw unusable(expired.what, `expired at ${new Date(expired.at).toISOString()}; renew it`);
-  if (Date.parse(chain[0].validFrom) > now)
-    throw unusable(expiries[0].what, `not valid before ${chain[0].validFrom}; check the clock`);
+  if (Date.parse(chain[0].validFrom) > now) throw new NotYetValid(expiries[0].what, Date.parse(chain[0].validFrom));
   if (!canServe(chain[0]))
     throw unusable(
       expiries[0].what,
       'is for clients only; a server needs one from corral certs issue NAME --hosts HOST',
     );
-  const options: SecureContextOptions = {
+  const shared: SecureContextOptions = {
     ...protocolsOf(settings),
-    ...serving.pem,
-    ...trustOptions(trusted, crls),
-    crl: crls.map(({ pem }) => pem),
+    crl: crls.map(({ list }) => list.pem),
     honorCipherOrder: true,
     dhparam: 'auto',
     sessionIdContext: 'corral',
-    // Disable session tickets: a resumed TLS session would not notice that the peer's certificate has expired.
+    // Disable session tickets: a resumed TLS session would not notice that the peer's certificate has expired or
+    // is revoked.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
   try {
-    const [accepts, dials = accepts] = roles.map((role) => ({
-      secureContext: createSecureContext({ ...options, ...role.pem, ...trustOptions(role.trusted, crls) }),
-      certificate: role.chain[0],
-    }));
-    return { ...accepts, dialing: dials, options, trusted, expiries };
+    const [accepts, dials = accepts] = roles.map((role) => {
+      const options = { ...shared, ...role.pem, ...trustOptions(role.trusted, crls) };
+      return { secureContext: createSecureContext(options), options, certificate: role.chain[0] };
+    });
+    return { ...accepts, dialing: dials, trusted, expiries, authorities, crls };
   } catch (error) {
     throw unusable(`${settings.prefix}.*`, `TLS cannot be set up with these files (${(error as Error).message})`);
   }
+}
+
+const authoritiesOf = (roles: readonly Role[]): Authorities => ({
+  trusted: [...new Set(roles.flatMap(({ trusted }) => trusted))],
+  own: [...new Set(roles.flatMap(({ chain }) => chain))],
+});
+
+/** A start accepts lists that a reload refuses, because there are no better ones. `lockoutOf` then names them. */
+function crlsOf({ crlFile }: TlsSettings, authorities: Authorities, now: number, previous?: TlsContext): Crl[] {
+  if (crlFile === undefined) return [];
+  const crls = readCrls(crlFile, authorities, now, previous?.crls);
+  if (previous === undefined) return crls;
+  checkReplacement(crlFile, crls, previous.crls, authorities, now);
+  const lockout = lockoutOf(crlFile, crls, authorities, now);
+  if (lockout?.isTotal === true && lockoutOf(crlFile, previous.crls, previous.authorities, now)?.isTotal !== true)
+    throw new ConfigError([lockout.text]);
+  return crls;
 }
 
 /**
@@ -145,14 +168,15 @@ export const ownCredentials = (config: Config, role?: 'serving'): KeyPair['pem']
 export function clientOptionsOf(settings: TlsSettings): ConnectionOptions {
   const trustStore = storeOf(settings, 'trustStore');
   const trusted = trustStore && readTrusted(trustStore);
-  const crls = settings.crlFile === undefined ? [] : readCrls(settings.crlFile, trusted ?? []);
+  const crls =
+    settings.crlFile === undefined ? [] : readCrls(settings.crlFile, { trusted: trusted ?? [], own: [] }, Date.now());
   const { ciphers, ...range } = protocolsOf(settings);
   return {
     ...range,
     ...(settings.cipherSuites && { ciphers }),
     ...dialingKey(settings, trusted),
     ...(trusted && trustOptions(trusted, crls)),
-    ...(crls.length > 0 && { crl: crls.map(({ pem }) => pem) }),
+    ...(crls.length > 0 && { crl: crls.map(({ list }) => list.pem) }),
     ...(!settings.verifiesHosts && { checkServerIdentity: () => undefined }),
   };
 }
@@ -185,34 +209,10 @@ function neededOf(trusted: readonly X509Certificate[], chain: readonly X509Certi
   return (own.length > 0 ? own : trusted).toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo)).slice(0, 1);
 }
 
-type Crl = Expiry & { readonly der: Buffer; readonly pem: string };
-
-/** Reads CRLs and requires one from a trusted CA: OpenSSL rejects every certificate whose CA has no CRL. */
-function readCrls(file: string, trusted: readonly X509Certificate[]): Crl[] {
-  const crls = parseCrls(file);
-  if (trusted.length > 0 && !crls.some(({ der }) => trusted.some((authority) => isCrlOf(der, authority))))
-    throw unusable(file, 'has no revocation list of an authority in the trust store');
-  return crls.map((crl) => {
-    const issuers = trusted.filter((authority) => isCrlOf(crl.der, authority));
-    return { ...crl, endsWithCa: issuers.length > 0 && issuers.every(({ validTo }) => Date.parse(validTo) <= crl.at) };
-  });
-}
-
-function parseCrls(file: string): Crl[] {
-  const bytes = readSecurityFile(file);
-  const blocks = pemBlocks(readSecurityText(file, 'mark', bytes), 'X509 CRL').map((block) =>
-    Buffer.from(block.split('-----')[2], 'base64'),
-  );
-  try {
-    return (blocks.length > 0 ? blocks : [bytes]).map((der) => ({
-      what: `a revocation list in ${file}`,
-      at: nextUpdateOf(der),
-      der,
-      pem: `-----BEGIN X509 CRL-----\n${der.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END X509 CRL-----\n`,
-    }));
-  } catch {
-    throw unusable(file, 'is not a revocation list in PEM or DER');
-  }
+function expiryOfList({ list, signers }: Crl, file: string): Expiry {
+  const at = list.nextUpdate;
+  const endsWithCa = signers.length > 0 && signers.every(({ validTo }) => Date.parse(validTo) <= at);
+  return { what: `a revocation list in ${file}`, at, endsWithCa };
 }
 
 /** The TLS versions and suites to offer. As in Java, a version with no configured suite is disabled. */
@@ -274,7 +274,9 @@ export interface Tls {
   /** Returns the current TLS context. Called for each handshake, because the key files may have been reloaded. */
   readonly context: (role?: 'dialing') => SecureContext;
   /** Options from which a worker thread builds its own copy of the TLS context. */
-  readonly contextOptions: () => SecureContextOptions;
+  readonly contextOptions: (role?: 'dialing') => SecureContextOptions;
+  /** True if the current lists revoke a certificate that has passed a handshake. */
+  readonly revokes: (chain: Chain) => boolean;
   readonly clientAuth: 'none' | 'want' | 'need';
   readonly verifiesHosts: boolean;
   readonly verifiesCallers: boolean;

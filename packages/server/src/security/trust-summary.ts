@@ -4,7 +4,6 @@
 import { createHash } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
 import type { TlsContext } from './tls-context.ts';
-import { revocationsOf } from './x509.ts';
 
 type TrustSummary = Readonly<Record<'cas' | 'cas_hash' | 'revocations' | 'revocations_hash', number>>;
 
@@ -18,17 +17,19 @@ export const hashOfSet = (items: Iterable<string>): number =>
 const identityOf = ({ subject, publicKey }: X509Certificate): string =>
   `${subject} ${publicKey.export({ type: 'spki', format: 'der' }).toString('base64')}`;
 
+/** The gauge `cas_hash` of a server that trusts exactly these CAs. */
+export const hashOfCas = (cas: readonly X509Certificate[]): number => hashOfSet(cas.map(identityOf));
+
 const summaries = new WeakMap<TlsContext, TrustSummary>();
 
 /** Members with self-signed certificates list each other in their trust stores, but need not list themselves. */
 export function trustSummary(context: TlsContext, side: 'client' | 'member'): TrustSummary {
   const known = summaries.get(context);
   if (known !== undefined) return known;
-  const { certificate, trusted, options } = context;
+  const { certificate, trusted, crls } = context;
   const own = side === 'member' && certificate.issuer === certificate.subject ? [certificate] : [];
   const cas = new Set([...trusted, ...own].map(identityOf));
-  const lists = [options.crl ?? []].flat().map((pem) => Buffer.from(String(pem).split('-----')[2], 'base64'));
-  const revoked = new Set(lists.flatMap(revocationsOf));
+  const revoked = new Set(crls.flatMap(({ list }) => [...list.serials].map((serial) => `${list.issuerHex} ${serial}`)));
   const summary = {
     cas: cas.size,
     cas_hash: hashOfSet(cas),

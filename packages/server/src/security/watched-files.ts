@@ -6,15 +6,23 @@ import type { Logger } from '../logging/logger.ts';
 import { EncodingError, decodeText } from '../text.ts';
 import type { InvalidText } from '../text.ts';
 
-/**
- * Interval between attempts to load a rejected file: a certificate may become valid with time, and the repeated error
- * reminds the operator.
- */
+/** Interval between attempts to load a rejected file. The repeated error reminds the operator. */
 const retryMs = 60_000;
 const fileBytesMax = 64 << 20;
 
 /** A problem with a setting or a file. The text must not quote a secret. */
 export const unusable = (where: string, problem: string): ConfigError => new ConfigError([`${where}: ${problem}`]);
+
+/** A file that is dated ahead, as by a CA whose clock is fast. It is loaded again as soon as it is valid. */
+export class NotYetValid extends ConfigError {
+  /** In milliseconds since 1970. */
+  readonly at: number;
+
+  constructor(what: string, at: number) {
+    super([`${what}: not valid before ${new Date(at).toISOString()}; check the clock`]);
+    this.at = at;
+  }
+}
 
 /** Reads a key, certificate or user file. Throws ConfigError if it is unreadable, too large or not a regular file. */
 export function readSecurityFile(file: string): Buffer {
@@ -44,8 +52,8 @@ export class WatchedFiles<T> {
   value: T;
   /** Why the last reload failed. While it is set, `value` still comes from the last valid version of the files. */
   problem: string | undefined;
+  readonly files: readonly string[];
   readonly #what: string;
-  readonly #files: readonly string[];
   readonly #load: (previous?: T) => T;
   #loaded: string;
   #seen: string;
@@ -54,32 +62,38 @@ export class WatchedFiles<T> {
   /** Loads the files now, and throws if `load` does. `what` names the content in the log, such as "certificates". */
   constructor(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T) {
     this.#what = what;
-    this.#files = files.filter((file) => file !== undefined);
+    this.files = files.filter((file) => file !== undefined);
     this.#load = load;
     this.#loaded = this.#seen = this.#versions();
     this.value = load();
   }
 
-  /** Reloads only after a change has been stable for one poll, to avoid half-written files. */
-  poll(logger: Logger, now: number): void {
+  /** Reloads only after a change has been stable for one poll, to avoid half-written files. True if it has. */
+  poll(logger: Logger, now: number): boolean {
     const before = this.#seen;
     this.#seen = this.#versions();
-    if (this.#seen !== before || (this.#seen === this.#loaded && now < this.#retryAt)) return;
+    if (this.#seen !== before || (this.#seen === this.#loaded && now < this.#retryAt)) return false;
     this.#loaded = this.#seen;
     try {
       this.value = this.#load(this.value);
       this.problem = undefined;
       this.#retryAt = Infinity;
-      logger.info({ files: this.#files }, `${this.#what} reloaded`);
+      logger.info({ files: this.files }, `${this.#what} reloaded`);
     } catch (error) {
       this.problem = `the new ${this.#what} cannot be used, so the old ones stay: ${(error as Error).message}`;
-      this.#retryAt = now + retryMs;
+      this.#retryAt = now + Math.min(retryMs, error instanceof NotYetValid ? error.at - Date.now() : Infinity);
       logger.error({}, this.problem);
     }
+    return this.problem === undefined;
+  }
+
+  /** False from a change of the files until `value` has it. */
+  get isCurrent(): boolean {
+    return this.problem === undefined && this.#versions() === this.#loaded;
   }
 
   #versions(): string {
-    return this.#files.map(versionOf).join();
+    return this.files.map(versionOf).join();
   }
 }
 

@@ -1,28 +1,11 @@
-// Reads certificate and CRL fields that Node does not expose in the required form.
+// Reads certificate fields that Node does not expose in the required form.
 
 import type { X509Certificate } from 'node:crypto';
-import { createRequire } from 'node:module';
 import { isIP } from 'node:net';
 import { superIdentity } from '@corral/core';
 import type { Identity } from '@corral/core';
-import type * as Forge from 'node-forge';
-
-type Node = Forge.asn1.Asn1;
-
-const require = createRequire(import.meta.url);
-const library = (): typeof Forge.asn1 => require('node-forge/lib/asn1') as typeof Forge.asn1;
-
-const childrenOf = (node: Node): Node[] => node.value as Node[];
-const tagOf = (node: Node): number => node.tagClass | node.type;
-
-/** node-forge tries to parse keys and signatures as ASN.1 by default, which costs an exception in each handshake. */
-const opaqueBitStrings = { decodeBitStrings: false } as unknown as boolean;
-
-/** The ASN.1 fields of the signed part of a certificate or CRL. */
-const fieldsOf = (der: Buffer): Node[] =>
-  childrenOf(childrenOf(library().fromDer(der.toString('latin1'), opaqueBitStrings))[0]);
-
-const tags = { utf8: 12, sequence: 16, printable: 19, teletex: 20, ia5: 22, utcTime: 23, time: 24, bmp: 30 };
+import { childrenOf, fieldsOf, library, tagOf, tags } from './asn1.ts';
+import type { Node } from './asn1.ts';
 
 /** Attribute names by OID, limited to those that RFC 2253 defines. */
 const keywords = new Map([
@@ -40,8 +23,11 @@ const keywords = new Map([
 /** The subject as Java writes it. ACLs compare it as text, so every server of a mixed ensemble must spell it alike. */
 export function subjectOf({ raw }: { readonly raw: Buffer }): string {
   // The subject is the fourth SEQUENCE, after signature algorithm, issuer and validity.
-  const subject = fieldsOf(raw).filter((field) => tagOf(field) === tags.sequence)[3];
-  return childrenOf(subject)
+  return nameText(fieldsOf(raw).filter((field) => tagOf(field) === tags.sequence)[3]);
+}
+
+export function nameText(name: Node): string {
+  return childrenOf(name)
     .map((part) => childrenOf(part).map(attributeText).join('+'))
     .reverse()
     .join(',');
@@ -65,34 +51,6 @@ function textOf(node: Node): string | undefined {
   if (typeof node.value !== 'string') return undefined;
   if (tagOf(node) === tags.utf8) return Buffer.from(node.value, 'latin1').toString();
   return [tags.printable, tags.teletex, tags.ia5, tags.bmp].includes(tagOf(node)) ? node.value : undefined;
-}
-
-/** The expiry of a CRL, in epoch milliseconds. */
-export function nextUpdateOf(crl: Buffer): number {
-  const asn1 = library();
-  const next = fieldsOf(crl)
-    .filter((field) => [tags.utcTime, tags.time].includes(tagOf(field)))
-    .at(1);
-  if (next === undefined) return Infinity;
-  const text = next.value as string;
-  return (tagOf(next) === tags.utcTime ? asn1.utcTimeToDate(text) : asn1.generalizedTimeToDate(text)).getTime();
-}
-
-/** One text for each certificate that a CRL revokes, made of the issuer and the serial number. */
-export function revocationsOf(crl: Buffer): string[] {
-  const [, issuer, ...revoked] = fieldsOf(crl).filter((field) => tagOf(field) === tags.sequence);
-  const hexOf = (node: Node): string => library().toDer(node).toHex();
-  const name = hexOf(issuer);
-  return revoked.flatMap(childrenOf).map((entry) => `${name} ${hexOf(childrenOf(entry)[0])}`);
-}
-
-/** True if the CRL's issuer is the subject of this CA certificate. */
-export function isCrlOf(crl: Buffer, { raw }: X509Certificate): boolean {
-  const nameIn = (der: Buffer, at: number): string =>
-    library()
-      .toDer(fieldsOf(der).filter((field) => tagOf(field) === tags.sequence)[at])
-      .getBytes();
-  return nameIn(crl, 1) === nameIn(raw, 3);
 }
 
 /** Certificate fields, made optional: Node omits those that a certificate lacks, despite its type declarations. */

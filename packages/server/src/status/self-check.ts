@@ -12,6 +12,7 @@ import { PropertySyntaxError, parseProperties } from '../config/properties.ts';
 import type { Setting } from '../config/setting.ts';
 import { settings } from '../config/settings.ts';
 import type { LinkFailure, LinkFailures } from '../host/link-failures.ts';
+import type { TlsProblem } from '../security/revocation-problems.ts';
 import type { Security } from '../security/security.ts';
 import { hashOfSet } from '../security/trust-summary.ts';
 import { readSecurityText } from '../security/watched-files.ts';
@@ -56,6 +57,7 @@ export class SelfChecks {
   readonly #misspelled: SelfCheck['misspelled'];
   readonly #started: Entries | undefined;
   #read: { readonly at: number; readonly entries: Entries | undefined };
+  #access = { at: -Infinity, problems: [] as readonly TlsProblem[] };
 
   constructor(loaded: LoadedConfig, security: Security, links: () => LinkFailures | undefined) {
     this.#loaded = loaded;
@@ -75,6 +77,7 @@ export class SelfChecks {
     const fsyncs = facts.metrics.summary('fsynctime');
     const now = performance.now();
     const { contexts } = this.#security;
+    const access = this.#accessProblems(now);
     return {
       time: facts.now(),
       settings: this.#settings(config),
@@ -83,7 +86,9 @@ export class SelfChecks {
       tls_problems: [
         ...[...contexts.values()].flatMap(({ problem }) => problem ?? []),
         ...this.#security.joinProblems(),
+        ...access.filter(({ isFailure }) => !isFailure).map(({ text }) => text),
       ],
+      access_failures: access.filter(({ isFailure }) => isFailure).map(({ text }) => text),
       // The image's variable opens the port inside a container, which need not publish it.
       is_admin_open: !isLoopbackAddress(config.adminAddress) && !this.#loaded.sources.adminAddress.startsWith('ZOO_'),
       fsync_ms: { last: fsyncs.last, median: fsyncs.recentPercentile(0.5) || 0 },
@@ -92,6 +97,12 @@ export class SelfChecks {
         .map(({ sid, queuedMs = 0 }) => ({ id: sid, queued_ms: queuedMs })),
       link_failures: (this.#links()?.recent(now) ?? []).flatMap((failure) => linkJson(failure, ensemble!, now)),
     };
+  }
+
+  /** Anyone may ask for a report, and a revocation list can be long. */
+  #accessProblems(now: number): readonly TlsProblem[] {
+    if (now - this.#access.at >= rereadMs) this.#access = { at: now, problems: this.#security.accessProblems() };
+    return this.#access.problems;
   }
 
   /** A member without TLS on a port says nothing about the settings of that TLS. */

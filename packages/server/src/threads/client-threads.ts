@@ -7,7 +7,7 @@ import type { SecureContext } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { ThreadHub, Versions } from '@corral/core';
 import type { ThreadChannel } from '@corral/core';
-import { remoteOf } from '../net/client.ts';
+import { remoteOf, unheard } from '../net/client.ts';
 import type { ClientEvents, Handshake, Open, Remote, Sockets } from '../net/client.ts';
 import { HandleConnection } from '../net/handle-connection.ts';
 import type { Handle } from '../net/handles.ts';
@@ -146,7 +146,7 @@ export class ClientThreads implements Sockets {
         if (outcome.kind === 'failed') {
           thread.closed(serial);
           reject(outcome.reason === undefined ? new NothingSent() : new Error(outcome.reason));
-        } else if (isAborted) open(-1, { received: ignore, drained: ignore, answered: ignore, closed: ignore });
+        } else if (isAborted) open(-1, unheard);
         else resolve({ tlsInfo: outcome.tlsInfo, open }); // the caller resumes before the thread's next message is read
       }),
     );
@@ -182,9 +182,11 @@ export class ClientThreads implements Sockets {
 
   /** Sends the TLS context if it has changed. Only the main thread watches the key files. */
   #shareKeys(thread: Thread): void {
-    const { context, contextOptions, ...tls } = this.#options.tls!;
+    const { context, contextOptions, prefix, clientAuth, verifiesHosts, verifiesCallers, firstByteMs } =
+      this.#options.tls!;
     if (thread.context === context()) return;
     thread.context = context();
+    const tls = { prefix, clientAuth, verifiesHosts, verifiesCallers, firstByteMs };
     thread.post({ kind: 'tls', tls, options: contextOptions() });
   }
 

@@ -19,7 +19,7 @@ export type ToThread =
   /** The TLS settings for subsequent handshakes. */
   | {
       readonly kind: 'tls';
-      readonly tls: Omit<Tls, 'context' | 'contextOptions'>;
+      readonly tls: Omit<Tls, 'context' | 'contextOptions' | 'revokes'>;
       readonly options: SecureContextOptions;
     }
   | { readonly kind: 'stop' };

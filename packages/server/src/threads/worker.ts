@@ -109,7 +109,8 @@ port.on('message', (message: ToThread) => {
   else if (message.kind === 'abort') sockets.get(message.serial)?.destroy();
   else if (message.kind === 'tls') {
     const context = createSecureContext(message.options);
-    tls = { ...message.tls, context: () => context, contextOptions: () => message.options };
+    // The main thread judges the chains, because only it has the newest lists.
+    tls = { ...message.tls, context: () => context, contextOptions: () => message.options, revokes: () => false };
   } else {
     sendBatch();
     for (const socket of sockets.values()) socket.destroy();

@@ -1,6 +1,5 @@
 // Certificates with more than one issuer: CAs that have signed each other, and intermediate CAs.
 
-import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { TLSSocket, createSecureContext } from 'node:tls';
@@ -15,39 +14,10 @@ import type { Credentials } from '../../../../packages/server/src/security/autho
 import type { Tls } from '../../../../packages/server/src/security/tls-context.ts';
 import { until } from '../../../harness/wait.ts';
 import * as f from './fixtures.ts';
+import { authority, pemOf } from './pki.ts';
+import type { Authority } from './pki.ts';
 import { opened, send } from './remote-admin.ts';
 
-// It needs the metadata that authority.ts has loaded.
-const x509 = await import('@peculiar/x509');
-const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
-
-interface Authority extends Credentials {
-  readonly name: string;
-  readonly keys: webcrypto.CryptoKeyPair;
-}
-
-/** A root, or with `by` a CA that another has signed. `same` gives it the key of an existing one. */
-async function authority(
-  name: string,
-  { by, same, days = 1000 }: { by?: Authority; same?: Authority; days?: number } = {},
-): Promise<Authority> {
-  const keys = same?.keys ?? (await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']));
-  const certificate = await x509.X509CertificateGenerator.create({
-    serialNumber: `01${randomBytes(15).toString('hex')}`,
-    subject: `CN=${name}`,
-    issuer: `CN=${by?.name ?? name}`,
-    notBefore: new Date(Date.now() - f.dayMs),
-    notAfter: new Date(Date.now() + days * f.dayMs),
-    publicKey: keys.publicKey,
-    signingKey: (by?.keys ?? keys).privateKey,
-    signingAlgorithm: algorithm,
-    extensions: [new x509.BasicConstraintsExtension(true, undefined, true)],
-  });
-  const key = KeyObject.from(keys.privateKey).export({ format: 'pem', type: 'pkcs8' }).toString();
-  return { name, keys, key, cert: `${certificate.toString('pem')}\n` };
-}
-
-const pemOf = (all: readonly Credentials[]): string => all.map(({ cert }) => cert).join('');
 const old = await authority('old');
 const next = await authority('new');
 const crossed = [await authority('new', { same: next, by: old }), await authority('old', { same: old, by: next })];

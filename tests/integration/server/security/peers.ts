@@ -10,7 +10,7 @@ import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts
 import { Security } from '../../../../packages/server/src/security/security.ts';
 import { until } from '../../../harness/wait.ts';
 import { freePorts } from '../../../harness/ports.ts';
-import { jaas, stores } from './fixtures.ts';
+import { jaas, keptLog, stores } from './fixtures.ts';
 
 const out = new JuteWriter();
 writeInitialMessage(out, { form: 'v1', sid: 2, addresses: [{ host: 'h', port: 1 }] });
@@ -30,6 +30,7 @@ export const memberSasl = {
 export class Peer implements Disposable {
   readonly network: PeerNetwork;
   readonly #security: Security;
+  #stopWatching: (() => void) | undefined;
   readonly failures: string[] = [];
   received = Buffer.alloc(0);
   opened = 0;
@@ -65,7 +66,12 @@ export class Peer implements Disposable {
     return number;
   }
 
+  async watchFiles(): Promise<void> {
+    this.#stopWatching = this.#security.start((await keptLog()).logger);
+  }
+
   [Symbol.dispose](): void {
+    this.#stopWatching?.();
     this.network.close();
     this.#security.close();
   }

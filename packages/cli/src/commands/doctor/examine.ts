@@ -13,6 +13,7 @@ import { ifAllowed, walk } from '../../nodes/walk.ts';
 import { withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
 import { probeAdminPorts } from './admin-ports.ts';
+import { localCas } from './local-cas.ts';
 
 type SessionFacts = Pick<LiveFacts, 'tree' | 'isRootOpen' | 'write' | 'clockAheadMs'>;
 
@@ -34,7 +35,8 @@ export async function examineLive(
   // After the test write, so that each member's last fsync is a current one.
   const { reports, resolved } = await new Inquiry(queryTimeoutMs).reports(status, endpoints);
   const adminPorts = await probeAdminPorts(reports, endpoints, globals.target);
-  return { status, reports, resolved, lagging, obstacles, adminPorts, named: new Set(named.keys()), ...ofSession };
+  const local = { named: new Set(named.keys()), localCas: await localCas(globals.target, context) };
+  return { status, reports, resolved, lagging, obstacles, adminPorts, ...local, ...ofSession };
 }
 
 /** The members that have answered at the address of their server.N line, which does not say whether it uses TLS. */

@@ -113,7 +113,7 @@ const revoke: Verb = async (directory, [name], { dir }, command, context) => {
   if (!(await confirmed(context, globalsOf(command), `Revoke the certificates of ${name}`))) return [];
   await directory.revoke(name);
   context.stderr.write(
-    `revoked, and ${directory.fileOf(name)} deleted: servers that have ${directory.crlFile} as their crl.location refuse new connections of ${name}\n`,
+    `revoked, and ${directory.fileOf(name)} deleted: servers that have ${directory.crlFile} as their crl.location disconnect ${name}; others ignore it\n`,
   );
   if (!(await updateCopies(dir, context)))
     context.stderr.write('Copy that file to every server, and to each directory from which you install servers.\n');

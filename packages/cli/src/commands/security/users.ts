@@ -45,7 +45,7 @@ export function registerUsers(program: Command, context: Context): void {
     const rows = names.map((username) => ({ username }));
     await report(context, globalsOf(command).output, { value: names, rows, text: () => lines(names) });
   });
-  verb('rm <name>', 'remove a user; open connections are not closed').action(async (name: string, { file }: Flags) => {
+  verb('rm <name>', 'remove a user; servers close its connections').action(async (name: string, { file }: Flags) => {
     if (!readUsersFile(file).has(name)) throw new UsageError(`${file} has no user ${name}`);
     await replaceUser(file, name, '');
   });
@@ -56,5 +56,7 @@ export function registerUsers(program: Command, context: Context): void {
 async function replaceUser(file: string, name: string, line: string): Promise<void> {
   const before = existsSync(file) ? (decodeFile(file, readFileSync(file)).match(/[^\r\n]+/g) ?? []) : [];
   const others = before.filter((other) => !trim(other).startsWith(`${name}:`));
-  await writeAtomically(file, [...others, line].join('\n'), { mode: 0o600 });
+  const text = [...others, line].join('\n');
+  // A server takes an empty file for an unfinished save, and would close no connection.
+  await writeAtomically(file, trim(text) === '' ? '# SASL users\n' : text, { mode: 0o600 });
 }

@@ -73,6 +73,8 @@ export interface LiveFacts {
   readonly write?: number | 'refused' | 'tree full' | 'no session';
   /** By the client address. Absent if the caller probes none. */
   readonly adminPorts?: ReadonlyMap<string, AdminProbe>;
+  /** The CAs of `corral certs` on this machine: each one's list, its gauge `cas_hash`, and its revocations. */
+  readonly localCas?: readonly { readonly file: string; readonly hash: number; readonly revoked: number }[];
   /** Replaces the servers' own words on why they are in no quorum. */
   readonly obstacles?: readonly Finding[];
   /** The servers that the user has named. Only their reports yield problems, or a warning if they lack metrics. */

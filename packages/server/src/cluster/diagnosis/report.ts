@@ -45,6 +45,7 @@ function readSelfCheck(value: unknown): SelfCheck | undefined {
     })),
     edited: lines(fields.edited),
     tls_problems: lines(fields.tls_problems),
+    access_failures: lines(fields.access_failures),
     is_admin_open: fields.is_admin_open === true,
     fsync_ms: { last: numberOf(fsync?.last) || 0, median: numberOf(fsync?.median) || 0 },
     learners: objectsIn<'id' | 'queued_ms'>(fields.learners).map((one) => ({

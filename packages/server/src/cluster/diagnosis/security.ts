@@ -2,7 +2,7 @@
 
 import { counted, perms } from '@corral/protocol';
 import { fromEach, hasMetrics, metricsWith, notRun, notRunOn, note, warning } from './facts.ts';
-import type { Finding, LiveFacts, Values } from './facts.ts';
+import type { Finding, LiveFacts, Report, Values } from './facts.ts';
 
 /** Days before a certificate's expiry at which warnings start. */
 export const warningDays = 30;
@@ -11,17 +11,33 @@ const expiryText = (days: number): string => (days < 0 ? 'has expired' : `expire
 
 export function security(facts: LiveFacts): Finding[] {
   const { known, unchecked } = metricsWith(facts, 'session_passwords_keyed');
-  const unusable = [...facts.reports].flatMap(([address, { selfCheck }]) =>
-    (selfCheck?.tls_problems ?? []).map((problem) =>
+  const unusable = [...facts.reports].flatMap(([address, report]) => [
+    ...(report.selfCheck?.tls_problems ?? []).map((problem) =>
       warning({ text: `${address} has a problem with TLS: ${problem}`, kind: 'tls', values: { address, problem } }),
     ),
-  );
+    ...[...(report.selfCheck?.access_failures ?? []), ...missedRevocations(report, facts)].map((problem): Finding => ({
+      level: 'problem',
+      text: `${address} has a problem with logins: ${problem}`,
+      kind: 'admission',
+      values: { address, problem },
+    })),
+  ]);
   const measured = known.flatMap(([address, values]) => [
     ...expiries(address, values),
     // A healthy ensemble may have these for good. Asking more members than the user has named must add no warning.
     ...openings(address, values).map(facts.named?.has(address) === false ? note : warning),
   ]);
   return [...measured, ...unusable, ...unmeasured(facts), ...unchecked];
+}
+
+/** A list of `corral certs` never loses an entry, so a server with fewer revocations of that CA lacks one. */
+function missedRevocations({ metrics, settings }: Report, { localCas = [] }: LiveFacts): string[] {
+  const sides = { member: 'ssl.quorum', ...(settings['ssl.clientAuth'] !== 'none' && { client: 'ssl' }) };
+  return Object.entries(sides).flatMap(([side, prefix]) =>
+    localCas
+      .filter(({ hash, revoked }) => metrics[`${side}_cas_hash`] === hash && metrics[`${side}_revocations`]! < revoked)
+      .map(({ file }) => `it accepts a certificate that ${file} revokes; copy that file to its ${prefix}.crl.location`),
+  );
 }
 
 function expiries(address: string, values: Values): Finding[] {

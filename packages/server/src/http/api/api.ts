@@ -9,6 +9,8 @@ import type { ApiParts, Call, Handlers } from './context/call.ts';
 import { handlersOf } from './handlers/index.ts';
 import { MetricsHistory, readingOf } from '../../metrics/history.ts';
 import { maskOf } from './common/patterns.ts';
+import { saslUsersOf } from '../../security/holders.ts';
+import type { Holder } from '../../security/holders.ts';
 import { Timeline } from '../../status/timeline.ts';
 import { Scans } from '../../util/scans.ts';
 import { SessionPool } from './session/pool.ts';
@@ -30,6 +32,8 @@ export class Api {
   readonly #sessions: SessionPool;
   readonly #scans = new Scans();
   readonly #listings = new Listings();
+  /** The requests of SASL users that are being answered, such as event streams. */
+  readonly #answering = new Set<Holder>();
   readonly #handlers: Handlers;
   readonly #isMasked: Call['isMasked'];
   readonly #history: MetricsHistory;
@@ -39,6 +43,7 @@ export class Api {
   constructor(parts: ApiParts) {
     this.#parts = parts;
     this.#callers = new Callers(parts);
+    parts.holders.track('HTTP API', () => [...this.#callers.logins.holders(), ...this.#answering]);
     this.#sessions = new SessionPool(parts);
     this.#handlers = handlersOf(this.#callers);
     this.#isMasked = maskOf(parts.facts.config.consoleMask);
@@ -90,7 +95,15 @@ export class Api {
     this.#sessions.close();
   }
 
+  #hold({ identities }: Caller, { reply, signal }: Exchange): void {
+    const holder = { users: saslUsersOf(identities), end: () => reply.raw.destroy() };
+    if (holder.users.length === 0 || reply.raw.destroyed) return;
+    this.#answering.add(holder);
+    signal.addEventListener('abort', () => this.#answering.delete(holder));
+  }
+
   #callOf(caller: Caller, exchange: Exchange): Call {
+    this.#hold(caller, exchange);
     const [sessions, listings] = [this.#sessions, this.#listings];
     const call: Call = {
       ...this.#parts,

@@ -6,7 +6,7 @@ import { TLSSocket } from 'node:tls';
 import { Handshakes } from '../../net/handshakes.ts';
 import type { HandshakeOptions } from '../../net/handshakes.ts';
 import { acceptTls } from '../../net/tls.ts';
-import { AcceptedCertificate } from '../../security/accepted-certificate.ts';
+import { chainOf, dropsCa } from '../../security/chains.ts';
 import type { Tls } from '../../security/tls-context.ts';
 
 const refusals = {
@@ -34,16 +34,16 @@ const recheckMs = 500;
  * Closes the connections whose certificate is no longer valid: before each request, and in the middle of a stream.
  * Returns the function that adds a connection.
  */
-function recheckCertificates(server: Server, tls: Tls): (socket: Socket, certificate: AcceptedCertificate) => void {
-  const certificates = new WeakMap<Socket, AcceptedCertificate>();
+function recheckCertificates(server: Server): (socket: Socket, isValid: () => boolean) => void {
+  const checks = new WeakMap<Socket, () => boolean>();
   const check = (socket: Socket): void => {
-    if (certificates.get(socket)?.isStillValid(tls.contextOptions(), Date.now()) !== false) return;
+    if (checks.get(socket)?.() !== false) return;
     subjects.delete(socket);
     socket.destroy();
   };
   server.prependListener('request', ({ socket }: IncomingMessage) => check(socket));
-  return (socket, certificate) => {
-    certificates.set(socket, certificate);
+  return (socket, isValid) => {
+    checks.set(socket, isValid);
     const timer = setInterval(() => check(socket), recheckMs).unref();
     socket.once('close', () => clearInterval(timer));
   };
@@ -52,18 +52,22 @@ function recheckCertificates(server: Server, tls: Tls): (socket: Socket, certifi
 /** Adds TLS to an HTTP server: its listeners receive each connection only after the handshake. */
 export function serveHttps(server: Server, options: HttpsOptions): Handshakes {
   const { tls, isUnified, plainAccepted, acceptsClients = false } = options;
-  const recheck = acceptsClients ? recheckCertificates(server, tls) : undefined;
+  const recheck = recheckCertificates(server);
   const handshakes = new Handshakes(options);
   const listeners = server.listeners('connection') as ((socket: Socket) => void)[];
   server.removeAllListeners('connection').on('connection', (raw: Socket) => {
     const trust = tls.contextOptions();
     const accepting = acceptTls(raw, tls, { isUnified, refusals, isPaced: acceptsClients });
-    handshakes.run(raw, accepting, ({ socket, isSecure, subject }) => {
+    handshakes.run(raw, accepting, ({ socket, isSecure, subject, chain }) => {
       if (socket.destroyed) return;
       if (!isSecure) plainAccepted();
       if (subject !== undefined && socket instanceof TLSSocket) {
         subjects.set(socket, subject);
-        recheck?.(socket, new AcceptedCertificate(socket, trust, Date.now()));
+        const isRevoked = (): boolean => chain !== undefined && tls.revokes(chain);
+        // HTTP has no session to lose, so this port can afford to ask more than the client port does.
+        const expiresAt = acceptsClients ? (chain ?? chainOf(socket, trust)).expiresAt : Infinity;
+        const isOutdated = (): boolean => Date.now() > expiresAt || dropsCa(trust, tls.contextOptions());
+        recheck(socket, () => !isRevoked() && !(acceptsClients && isOutdated()));
       }
       for (const listener of listeners) listener.call(server, socket);
       socket.resume();

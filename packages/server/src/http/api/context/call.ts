@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import type { RouteName, RouteOutput, RouteRequest, Routes, TopicName } from '@corral/api';
 import type { AuditEvent } from '@corral/core';
 import type { FastifyReply } from 'fastify';
+import type { Holders } from '../../../security/holders.ts';
 import type { ServerStatus } from '../../../status/server-status.ts';
 import type { Timeline } from '../../../status/timeline.ts';
 import type { EngineHost } from '../../../host/host.ts';
@@ -25,6 +26,7 @@ export interface ApiParts {
   /** The last events of the audit log, in no order. */
   readonly recentAudit: readonly RecentEvent[];
   readonly saslUsers: () => Iterable<string>;
+  readonly holders: Holders;
   /** Receives the details of internal errors, which callers do not see. */
   readonly onError: (error: unknown) => void;
 }

@@ -4,6 +4,8 @@
 import type { Identity } from '@corral/core';
 import { encodeText, sameSecret } from '@corral/protocol';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { saslUsersOf } from '../../../security/holders.ts';
+import type { Holder } from '../../../security/holders.ts';
 import { newSecret } from './credentials.ts';
 
 export const loginsMax = 1000;
@@ -45,6 +47,13 @@ export class Logins {
 
   alive(): Login[] {
     return [...this.#byId.values()].filter((login) => this.isAlive(login));
+  }
+
+  holders(): Holder[] {
+    return this.alive().map(({ id, identities }) => ({
+      users: saslUsersOf(identities),
+      end: () => this.#byId.delete(id),
+    }));
   }
 
   /** Starts a login with a new cookie. Keeps the CSRF token of the previous login, which other tabs still use. */
