@@ -8,6 +8,7 @@
 // docs/reference/sizing-benchmarks.md and the Chinese twin.
 
 import { Probe, withProbe } from '../../tests/fuzz/limits/probed-server.ts';
+import { fetchAsOwner } from '../../tests/harness/admin-socket.ts';
 import { truthy } from '../../tests/harness/checks.ts';
 import { Ensemble } from '../../tests/harness/ensemble.ts';
 import { Server } from '../../tests/harness/server.ts';
@@ -113,11 +114,9 @@ async function costOf(wire: Wire, request: typeof requests.get, count: number): 
 
 async function snapshotUnderLoad(wire: Wire): Promise<void> {
   let isWritten = false;
-  const url = `http://127.0.0.1:${server.adminPort}/api/v1/storage/backup`;
-  const asked = fetch(url).finally(() => (isWritten = true));
+  const asked = fetchAsOwner(server.dataDir, '/commands/snapshot?streaming=false').finally(() => (isWritten = true));
   while (!isWritten) await wire.call(op.setData, body.setData(anyOf(nodes), data));
   const answer = await asked;
-  await answer.body?.cancel();
   truthy(answer.ok, `the snapshot is written, not refused with ${answer.status}`);
 }
 

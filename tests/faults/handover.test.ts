@@ -1,6 +1,7 @@
 // Orderly changes of the leader lose no write and no session, whether a client writes, reads or only pings.
 
 import { expect, onTestFinished, test } from 'vitest';
+import { fetchAsOwner } from '../harness/admin-socket.ts';
 import type { Ensemble } from '../harness/ensemble.ts';
 import { startEnsemble } from '../harness/fixtures.ts';
 import { sized } from '../harness/tier.ts';
@@ -11,9 +12,9 @@ const times = sized('HANDOVERS', { ci: 1, full: 2, long: 10 });
 const idle = sized('HANDOVER_IDLE_CLIENTS', { ci: 6, full: 60 });
 
 async function handOver(ensemble: Ensemble): Promise<void> {
-  const url = `http://127.0.0.1:${(await ensemble.whole()).adminPort}/commands/hand_over`;
+  const { dataDir } = await ensemble.whole();
   const request = async () => {
-    const response = await fetch(url, { method: 'POST', headers: { authorization: 'ip' } });
+    const response = await fetchAsOwner(dataDir, '/commands/hand_over', { method: 'POST' });
     // A server that handed over recently refuses for a while.
     return response.status !== 429 && response;
   };

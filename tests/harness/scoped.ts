@@ -6,6 +6,7 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { afterAll, onTestFinished } from 'vitest';
 
 type AtEnd = (end: () => void) => void;
@@ -34,6 +35,16 @@ export async function listenOnPort(
 /** The same, but returns `host:port`. */
 export const listening = async (server: Server, atEnd?: AtEnd): Promise<string> =>
   `127.0.0.1:${await listenOnPort(server, atEnd)}`;
+
+/**
+ * Forwards a new port to that of `address`, and returns the address with it. The CLI uses no admin socket behind a
+ * tunnel, so it has only its login there, as it has on another machine.
+ */
+export async function tunnelTo(address: string): Promise<string> {
+  const port = Number(/:(\d+)$/.exec(address)![1]);
+  const tunnel = createServer((near) => pipeline(near, connect(port, '127.0.0.1'), near, () => undefined));
+  return address.replace(/\d+$/, String(await listenOnPort(tunnel)));
+}
 
 /** Both ends of a TCP connection. */
 export async function socketPair(): Promise<[accepted: Socket, client: Socket]> {

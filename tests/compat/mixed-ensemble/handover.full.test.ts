@@ -2,6 +2,7 @@
 // new leader by an ordinary election.
 
 import { expect, test } from 'vitest';
+import { fetchAsOwner } from '../../harness/admin-socket.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { startEnsemble } from '../../harness/fixtures.ts';
 import type { Server } from '../../harness/server.ts';
@@ -37,11 +38,8 @@ async function leads(ensemble: Ensemble) {
   return next;
 }
 
-async function transfer({ adminPort }: Server) {
+async function transfer({ adminPort, dataDir }: Server) {
   await eventually(() => fetch(`http://127.0.0.1:${adminPort}/readyz`));
-  const answer = await fetch(`http://127.0.0.1:${adminPort}/commands/hand_over`, {
-    method: 'POST',
-    headers: { authorization: 'ip' },
-  });
+  const answer = await fetchAsOwner(dataDir, '/commands/hand_over', { method: 'POST' });
   if (!answer.ok) throw new Error(`hand_over: ${answer.status} ${await answer.text()}`);
 }

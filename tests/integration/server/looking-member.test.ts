@@ -47,7 +47,7 @@ async function answersAsWithoutLeader(): Promise<void> {
     if (error !== notServing) answering.push(name);
   }
   expect(answering.join(' ')).toBe(
-    'accept_config decision end_session environment get_trace_mask initialize restore_vote session set_budgets set_settings set_trace_mask settings system_properties vote zabstate',
+    'accept_config admin_socket decision end_session environment get_trace_mask initialize restore_vote session set_budgets set_settings set_trace_mask settings system_properties vote zabstate',
   );
   expect([(await fetch(`${admin}/livez`)).status, (await fetch(`${admin}/readyz`)).status]).toEqual([200, 503]);
 }

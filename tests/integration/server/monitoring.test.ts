@@ -19,6 +19,6 @@ it('the command snapshot counts in snapshottime', async () => {
   const count = async (): Promise<number> =>
     JSON.parse((await server.http.raw('GET', '/commands/mntr')).text).cnt_snapshottime;
   const before = await count();
-  await server.http.with({ authorization: 'ip' }).raw('GET', '/commands/snapshot');
+  await server.owner.raw('GET', '/commands/snapshot');
   expect(await count()).toBe(before + 1);
 });

@@ -7,6 +7,7 @@ import { errorCodes } from '@corral/protocol';
 import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
 import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
 import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import { fetchAsOwner } from '../../harness/admin-socket.ts';
 import { tempDir } from '../../harness/scoped.ts';
 import { ByteStream } from '../../harness/wire/stream.ts';
 import { connectRequest } from '../../harness/wire/wire.ts';
@@ -131,14 +132,12 @@ describe('a server', () => {
     const first = await start(settings);
     const client = await WireClient.open(first.port);
     await client.create('/then', 'old');
-    const authorization = 'ip';
-    const commands = `${first.adminUrls[0]}/commands`;
-    const snapshot = await fetch(`${commands}/snapshot`, { headers: { authorization } });
+    const snapshot = await fetchAsOwner(dataDir, '/commands/snapshot');
     expect(snapshot.status).toBe(200);
-    const body = await snapshot.arrayBuffer();
+    const body = new Uint8Array(await snapshot.arrayBuffer());
     await client.create('/since', 'new');
-    const headers = { authorization, 'content-type': 'application/octet-stream' };
-    const restored = await fetch(`${commands}/restore`, { method: 'POST', headers, body });
+    const headers = { 'content-type': 'application/octet-stream' };
+    const restored = await fetchAsOwner(dataDir, '/commands/restore', { method: 'POST', headers, body });
     expect(await restored.json()).toMatchObject({ command: 'restore', error: null });
     const after = await WireClient.open(first.port);
     expect(await after.text('/then')).toBe('old');
@@ -152,26 +151,6 @@ describe('a server', () => {
     expect(await again.text('/later')).toBe('kept');
   });
 
-  it('gives an invented user on this machine the rights that it has without a login', async () => {
-    const { adminUrls, port } = await start({ 'admin.enableServer': true, 'admin.serverPort': 0 });
-    const headers = { authorization: 'digest any:body' };
-    const ask = async (command: string, method = 'GET'): Promise<number> =>
-      (await fetch(`${adminUrls[0]}/commands/${command}`, { headers, method })).status;
-    expect(await ask('stat_reset', 'POST')).toBe(200);
-    const client = await WireClient.open(port);
-    await client.call('setACL', {
-      path: '/',
-      acl: [{ perms: 15, id: { scheme: 'world', id: 'anyone' } }],
-      version: -1,
-    });
-    expect(await ask('snapshot')).toBe(200);
-    expect(await ask('stat_reset', 'POST')).toBe(403);
-    expect(await ask('restore', 'POST')).toBe(403);
-    const acl = [{ perms: 31, id: { scheme: 'digest', id: 'somebody:hash' } }];
-    await client.call('create', { path: '/closed', data: null, acl, flags: 0 });
-    expect(await ask('snapshot')).toBe(403);
-  });
-
   it('refuses a log directory that another server uses', async () => {
     const dataLogDir = join(dataDir, 'logs');
     await start({ dataDir: join(dataDir, 'a'), dataLogDir });
@@ -182,9 +161,9 @@ describe('a server', () => {
     const first = await start({ 'admin.enableServer': true, 'admin.serverPort': 0 });
     const client = await WireClient.open(first.port);
     await client.create('/here', 'still');
-    const headers = { authorization: 'ip', 'content-type': 'application/octet-stream' };
+    const headers = { 'content-type': 'application/octet-stream' };
     const body = Buffer.from('this is not a snapshot, but long enough to be looked at');
-    const refused = await fetch(`${first.adminUrls[0]}/commands/restore`, { method: 'POST', headers, body });
+    const refused = await fetchAsOwner(dataDir, '/commands/restore', { method: 'POST', headers, body });
     expect(refused.status).toBe(500);
     expect(await client.text('/here')).toBe('still');
   });

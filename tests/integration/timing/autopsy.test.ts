@@ -8,6 +8,7 @@ import type { SessionEnd, SessionView, Verdict } from '@corral/api';
 import { formatSessionId } from '@corral/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WireClient } from '../server/wire.ts';
+import { fetchAsOwner } from '../../harness/admin-socket.ts';
 import { Ensemble } from '../../harness/ensemble.ts';
 import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
@@ -123,10 +124,7 @@ it('changes the log level of every member, and shows where one differs', async (
   expect((await corral('config', 'set', 'logLevel=debug', 'maxClientCnxns=77')).match(/info -> debug/g)).toHaveLength(
     3,
   );
-  await fetch(`http://${adminOf(leader)}/commands/set_settings?maxClientCnxns=5`, {
-    method: 'POST',
-    headers: { authorization: 'ip' },
-  });
+  await fetchAsOwner(leader.dataDir, '/commands/set_settings?maxClientCnxns=5', { method: 'POST' });
   const { between } = JSON.parse(await corral('config', 'diff', '-o', 'json')) as { between: { key: string }[] };
   expect(between.map(({ key }) => key)).toEqual(['clientPort', 'dataDir', 'dataLogDir', 'maxClientCnxns']);
   const client = await clientAt(leader);

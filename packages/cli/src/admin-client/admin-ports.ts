@@ -6,15 +6,17 @@
 import { apiBase } from '@corral/api';
 import { formatHostPort } from '@corral/protocol';
 import type { AdminCommandName } from '@corral/protocol';
-import { askAdmin, askByWord, fetchWith } from '@corral/server/cluster';
+import { askAdmin, askByWord } from '@corral/server/cluster';
 import type { AdminPort, AdminResult, Fetch, Port, ServerFacts } from '@corral/server/cluster';
 import { queryTimeoutMs, serversOf, withEndpoints } from '../connection/servers.ts';
 import type { Target } from '../connection/target.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
+import { Courier } from './courier.ts';
+import type { Destination } from './courier.ts';
 import { AdminError, isDenied } from './failures.ts';
 import type { Failure, Result } from './failures.ts';
-import { anonymous, checkHeader, hasPassword, headersFor, identityOf, isPrivate, isSafeFor } from './passwords.ts';
-import { noLogin, saslLoginOf, withoutTls } from './passwords.ts';
+import { anonymous, checkHeader, headersFor, identityOf, isPrivate, isSafeFor } from './passwords.ts';
+import { saslLoginOf, withoutTls } from './passwords.ts';
 import type { Login } from './passwords.ts';
 import {
   askOwner,
@@ -22,7 +24,6 @@ import {
   defaultPort,
   guessedAdmin,
   offersHttps,
-  refusesPlainHttp,
   reportedAdmin,
 } from './reported-admin.ts';
 import type { Owner, Unconfirmed } from './reported-admin.ts';
@@ -31,11 +32,9 @@ import { Silence, isSilence, isThisMachine, knock, withoutMachines } from './sil
 import { isVote, voteAtClientPort, voteIn } from './votes.ts';
 import type { NoAnswer, Vote } from './votes.ts';
 
-export interface Admin extends AdminPort {
+export interface Admin extends Destination {
   /** Set for a guessed port: why the server has not confirmed one. */
   readonly doubt?: Unconfirmed;
-  /** Set if no password may go here: the advice after a denial. */
-  readonly withheld?: string;
   /** Set if there is no port to try. Every request then fails with this reason, so that the member is not overlooked. */
   readonly failure?: string;
 }
@@ -55,6 +54,7 @@ const ofAnother = ({ at }: Vote): NoAnswer => ({ at, failure: 'another server an
 export class AdminPorts {
   readonly target: Target;
   readonly timeout: number;
+  readonly courier: Courier;
   readonly #queryMs: number;
   /** By client address. */
   readonly #reports = new Map<string, Report>();
@@ -68,6 +68,7 @@ export class AdminPorts {
     this.target = target;
     this.timeout = Math.min(timeout, timeoutMax);
     this.#queryMs = Math.min(Math.ceil(this.timeout * (1 - adminShare)), queryTimeoutMs);
+    this.courier = new Courier(target, this.#queryMs);
   }
 
   /** The addresses in --admin, or else the AdminServers of --server or of all members: as reported, or as guessed. */
@@ -111,14 +112,15 @@ export class AdminPorts {
   /** The AdminServer of one client port, for a caller that never guesses. */
   async confirmed(endpoint: Port): Promise<Admin | Unconfirmed> {
     const report = await this.#report(endpoint);
-    return 'reason' in report || isSafeFor(this.target, report) ? report : { ...report, withheld: withoutTls };
+    if ('reason' in report) return report;
+    return { ...report, clientPort: endpoint, ...(!isSafeFor(this.target, report) && { withheld: withoutTls }) };
   }
 
   /**
    * The AdminServer of the member that has given `vote`, or advice if this machine cannot reach it. It is never a guess,
    * and never a remembered answer: what is sent there decides who votes.
    */
-  async ofVoter(vote: Vote): Promise<Port | string> {
+  async ofVoter(vote: Vote): Promise<Admin | string> {
     const { id, admin } = vote;
     if (admin === undefined)
       return `server ${id} reports no AdminServer: set admin.enableServer=true, or name it with --admin`;
@@ -150,7 +152,7 @@ export class AdminPorts {
   }
 
   /** Asks without a login. The vote of another server than the `wanted` one counts as no answer. */
-  async voteAt(port: Port, wanted: Partial<Owner> = {}): Promise<Vote | NoAnswer> {
+  async voteAt(port: Admin, wanted: Partial<Owner> = {}): Promise<Vote | NoAnswer> {
     const result = await askOwner(port, wanted, this.timeout);
     const reply = voteIn(result, port);
     return isVote(reply) && !result.isOwn ? ofAnother(reply) : reply;
@@ -158,7 +160,7 @@ export class AdminPorts {
 
   /** Stands in for `srvr` at a port that the caller names. Asks without a login, and uses `tls` only if HTTP fails. */
   statusAt(port: AdminPort): Promise<ServerFacts> {
-    return askAdmin(port, port.port, this.timeout, port, (one) => this.fetch(one));
+    return askAdmin(port, port.port, this.timeout, port, (one) => this.fetch(one, { usesSocket: false }));
   }
 
   /** Runs a step that needs one member, any one. If it fails, the ports that earlier steps found silent are asked too. */
@@ -210,8 +212,10 @@ export class AdminPorts {
   ): Promise<AdminResult<Name> & Result> {
     const { headers, isWithheld } = headersFor(login, this.target, port);
     const path = typeof command === 'string' ? command : command.path;
+    // `corral console` passes on what the API answers, which must be no more than its login may see.
+    const fetch = this.fetch(port, { usesSocket: login !== anonymous && login !== 'api' });
     const send = (authorization: string): Promise<AdminResult> =>
-      askByWord(port, path, this.timeout, { ...init, headers: { ...init.headers, authorization } }, this.fetch(port));
+      askByWord(port, path, this.timeout, { ...init, headers: { ...init.headers, authorization } }, fetch);
     let result = await send(headers[0]);
     for (const header of headers.slice(1)) if (isDenied(result)) result = await send(header);
     return this.explained(isWithheld ? { withheld: withoutTls, ...port } : port, result);
@@ -236,26 +240,14 @@ export class AdminPorts {
     return (await askAll(sasl)).some(({ answer }) => answer?.error === null) ? checkHeader(sasl) : identity;
   }
 
-  /** The header for the change stream. A SASL password is not sent in clear to a port that would refuse it anyway. */
-  async streamLogin(ports: readonly Admin[]): Promise<string> {
-    const [identity, sasl] = [identityOf(this.target), saslLoginOf(this.target)];
-    if (sasl === undefined) return identity;
-    const exposed = ports.filter((port) => !isPrivate(port));
-    const refusals = await Promise.all(exposed.map((port) => refusesPlainHttp(port, this.timeout, this.fetch(port))));
-    return refusals.includes(true) ? identity : sasl;
-  }
-
-  /** Every request with a login passes through this. It fails at once at a silent port, and removes a password that is withheld. */
-  fetch(port: Admin): Fetch {
+  /** It fails at once at a silent port. */
+  fetch(port: Admin, options?: { readonly usesSocket: boolean }): Fetch {
     return async (url, init) => {
       const silence = this.#silence;
-      const headers = new Headers(init.headers);
-      if (port.withheld !== undefined && hasPassword(headers.get('authorization') ?? noLogin))
-        headers.set('authorization', noLogin);
       try {
         const earlier = port.failure === undefined ? silence.at(port) : new Error(port.failure);
         if (earlier !== undefined) throw earlier;
-        return await fetchWith(port.tls)(url, { ...init, headers: Object.fromEntries(headers) });
+        return await this.courier.send(port, url, init, options);
       } catch (error) {
         this.#hasFailed = true;
         silence.note(port, error as Error);
@@ -268,12 +260,12 @@ export class AdminPorts {
   explained(port: Admin, result: AdminResult): Result {
     if (result.answer === null)
       return { ...result, isSilent: this.#silence.at(port) !== undefined || port.doubt?.clientPort === 'silent' };
-    const answer = { ...result.answer, advice: port.withheld };
-    return port.withheld !== undefined && isDenied(result) ? { ...result, answer } : result;
+    const advice = this.courier.withheldAt(port);
+    return advice !== undefined && isDenied(result) ? { ...result, answer: { ...result.answer, advice } } : result;
   }
 
   /** An embedded server has no start id. Only a further client port may then tell it from one of another ensemble. */
-  async #sameVoterAt(port: Port, vote: Vote): Promise<Vote | NoAnswer> {
+  async #sameVoterAt(port: Admin, vote: Vote): Promise<Vote | NoAnswer> {
     const reply = await this.voteAt(port, vote);
     return isVote(reply) && reply.clientPorts.join() !== vote.clientPorts.join() ? ofAnother(reply) : reply;
   }
@@ -282,11 +274,11 @@ export class AdminPorts {
   async #voteOf(endpoint: Port): Promise<Vote | NoAnswer> {
     const first = await voteAtClientPort(endpoint, this.timeout);
     if (isVote(first) || first.isForbidden !== true) return first;
+    const report = await this.#report(endpoint);
+    const port = ('host' in report ? report : report.reported)?.port ?? defaultPort;
     for (const tls of new Set([undefined, endpoint.tls])) {
-      const reply = await this.voteAt(
-        { host: endpoint.host, port: defaultPort, tls },
-        { clientPorts: [endpoint.port] },
-      );
+      const admin = { host: endpoint.host, port, tls, clientPort: endpoint };
+      const reply = await this.voteAt(admin, { clientPorts: [endpoint.port] });
       const needsHttps = isVote(reply) && reply.acceptsClients && tls !== endpoint.tls;
       if (isVote(reply) && !needsHttps) return { ...reply, at: first.at };
     }
@@ -325,11 +317,11 @@ export class AdminPorts {
 
   async #choose(endpoint: Port, report: Report, confirmed: readonly Port[], deadline: number): Promise<Admin> {
     // Port 8080 of --server has always been sent the identity, and any other port only if that exposes nothing new.
-    if ('host' in report)
-      return report.port === defaultPort || isSafeFor(this.target, report)
-        ? report
-        : { ...report, withheld: withoutTls };
-    const { reported, reason, isAbsent, guess } = report;
+    if ('host' in report) {
+      const isExposed = report.port !== defaultPort && !isSafeFor(this.target, report);
+      return { ...report, clientPort: endpoint, ...(isExposed && { withheld: withoutTls }) };
+    }
+    const { reported, isAbsent, guess } = report;
     const first = guessedAdmin(endpoint, report, confirmed);
     const leftMs = Math.ceil(Math.max(deadline - performance.now(), this.timeout * adminShare));
     const failure = this.#silence.at(first) ?? (await knock(first, leftMs));
@@ -337,14 +329,16 @@ export class AdminPorts {
     const isElsewhere = reported === undefined ? isAbsent === true : reported.port !== first.port;
     if (isElsewhere && reported !== undefined && failure !== undefined && report.failure !== undefined)
       // A handshake costs no timeout, and its own error selects the advice.
-      return { ...reported, doubt: report, ...(report.listener !== 'distrusted' && { failure: report.failure }) };
+      return {
+        ...reported,
+        clientPort: endpoint,
+        doubt: report,
+        ...(report.listener !== 'distrusted' && { failure: report.failure }),
+      };
     const reportedTls = isElsewhere ? undefined : reported?.tls;
     const secure = { ...first, tls: endpoint.tls ?? reportedTls };
     const mayUpgrade = guess === 'https' && first.tls === undefined && secure.tls !== undefined && !isSilence(failure);
     const port = mayUpgrade && (await offersHttps(secure, this.#queryMs, reportedTls !== undefined)) ? secure : first;
-    if (!isElsewhere || ![identityOf(this.target), saslLoginOf(this.target) ?? noLogin].some(hasPassword))
-      return { ...port, doubt: report };
-    const withheld = `the password was not sent, because the server reports otherwise (${reason}): name its AdminServer with --admin`;
-    return { ...port, doubt: report, withheld };
+    return { ...port, clientPort: endpoint, doubt: report };
   }
 }

@@ -12,8 +12,11 @@ import { run } from '../run.ts';
 interface Server {
   /** The response to `vote`. Without it, the server is Apache. */
   readonly vote?: object;
+  readonly configuration?: object;
   /** The origin that refuses connections. */
   readonly closed?: string;
+  /** The client port refuses connections. */
+  readonly isDown?: boolean;
   /** The error code of every TLS handshake. */
   readonly handshake?: string;
 }
@@ -31,6 +34,9 @@ vi.mock('@corral/server/cluster', async (original) => {
     if (new Headers(headers).get('authorization')?.includes('hush') === true)
       network.received.add(origin.replace('.invalid', ''));
     if (pathname.endsWith('/vote')) return Promise.resolve(Response.json(vote()));
+    // Any program can say this.
+    if (pathname.endsWith('/configuration'))
+      return Promise.resolve(Response.json({ ...network.server.configuration, command: 'configuration' }));
     if (pathname.endsWith('/leader')) return Promise.resolve(Response.json({ is_leader: true }));
     return Promise.resolve(Response.json({ command: 'any', error: 'Not authorized' }, { status: 403 }));
   };
@@ -39,6 +45,7 @@ vi.mock('@corral/server/cluster', async (original) => {
   const sendCommand: typeof real.sendCommand = (port, name, init, send = fake) =>
     real.sendCommand(port, name, init, send);
   const fourLetterWord = (word: string): Promise<string> => {
+    if (network.server.isDown === true && word.length === 4) return Promise.reject(new Error('connection refused'));
     if (word === 'srvr') return Promise.resolve(network.server.vote === undefined ? '3.9.5' : '3.9.5-corral-1');
     return Promise.resolve(word === 'vote' ? JSON.stringify(vote()) : `${word} is not executed`);
   };
@@ -82,10 +89,11 @@ async function receivers(flags: string, server: Server): Promise<Record<string, 
 
 const digest = '--auth digest:ann:hush';
 const sasl = '--auth sasl:ann:hush';
-const at = (port: number, more = {}): Server => ({ vote: { admin_port: port, ...more } });
+const own = { configuration: { client_port: 2181 } };
+const at = (port: number, more = {}): Server => ({ ...own, vote: { admin_port: port, ...more } });
 const https = { admin_https: true };
-const apache: Server = {};
-const withoutVote: Server = { vote: {} };
+const apache: Server = own;
+const withoutVote: Server = { ...own, vote: {} };
 
 /** These send the identity at once. The others send a password only by HTTPS or to this machine. */
 const administering = 'config all transfer top history backup snapshot changes';
@@ -102,37 +110,51 @@ test.each<[string, Server, Record<string, string>]>([
     at(9090, https),
     { 'https://a:9090': everything, 'https://b:9090': 'decision all top' },
   ],
-  [`-s zks://a.invalid ${digest}`, at(8080), { 'http://a:8080': administering, 'http://b:8080': 'all' }],
-  [`-s zks://a.invalid ${digest}`, apache, { 'http://a:8080': administering, 'http://b:8080': 'all' }],
+  [`-s a.invalid ${digest}`, apache, { 'http://a:8080': administering, 'http://b:8080': 'all top' }],
   [`-s zks://a.invalid ${digest}`, withoutVote, { 'https://a:8080': everything, 'https://b:8080': 'decision all top' }],
-  [`-s 127.0.0.1:12181 ${digest}`, at(8080), { 'http://127.0.0.1:8080': everything, 'http://b:8080': 'all' }],
-  [`-s zks://a.invalid --admin c.invalid:1 ${digest}`, apache, { 'http://c:1': administering.replace(' all', '') }],
-  [`-s a.invalid ${sasl}`, at(9090), { 'http://a:9090': 'changes' }],
-  [`-s zks://a.invalid ${sasl}`, at(9090), { 'http://a:9090': 'changes' }],
+  [`-s 127.0.0.1 ${digest}`, at(8080), { 'http://127.0.0.1:8080': everything, 'http://b:8080': 'all' }],
+  [`--admin c.invalid:1 ${digest}`, apache, { 'http://c:1': administering.replace(' all', '') }],
   [`-s 127.0.0.1 ${sasl}`, at(9090), { 'http://127.0.0.1:9090': withSasl }],
   [`-s a.invalid ${sasl}`, at(9090, https), { 'https://a:9090': withSasl, 'https://b:9090': 'decision top' }],
   [
     `--admin https://a.invalid:1,c.invalid:1 ${sasl}`,
     apache,
-    { 'https://a:1': 'sessions decision watchers top snapshot changes', 'http://c:1': 'changes' },
+    { 'https://a:1': 'sessions decision watchers top snapshot changes' },
   ],
 ])('with %s and the server %j, the password goes to %j', async (flags, server, expected) => {
   expect(await receivers(flags, server)).toEqual(expected);
 });
 
-test.each<[string, string, Server, Record<string, string>]>([
-  ['is less protected than the client port', `-s zks://a.invalid ${digest}`, at(9090), {}],
-  ['is off', `-s 127.0.0.1 ${digest}`, at(-1), {}],
-  ['belongs to a mapped client port', `-s 127.0.0.1:12181 ${digest}`, at(9090), {}],
-  ['is closed', `-s 127.0.0.1 ${sasl}`, { ...at(9090), closed: 'http://127.0.0.1:9090' }, {}],
-  [
-    'is closed on one member',
-    `-s a.invalid ${digest}`,
-    { ...at(9090), closed: 'http://a.invalid:9090' },
-    { 'http://b:9090': 'all top' },
-  ],
-])('port 8080 gets no password if the reported admin port %s', async (_, flags, server, expected) => {
-  expect(await receivers(flags, server)).toEqual(expected);
+test.each<[string, Server]>([
+  [`-s zks://a.invalid ${digest}`, at(8080)],
+  [`-s zks://a.invalid ${digest}`, at(9090)],
+  [`-s zks://a.invalid ${digest}`, apache],
+  [`-s zks://a.invalid ${digest}`, { ...withoutVote, handshake: 'SELF_SIGNED_CERT_IN_CHAIN' }],
+  [`-s zks://a.invalid --admin c.invalid:1 ${digest}`, apache],
+  [`-s a.invalid ${sasl}`, at(9090)],
+  [`-s a.invalid ${sasl} ${digest}`, at(8080)],
+  [`-s a.invalid --admin c.invalid:1 ${sasl}`, at(9090)],
+])('with %s and the server %j, no password crosses the network in clear', async (flags, server) => {
+  expect(await receivers(flags, server)).toEqual({});
+});
+
+test.each<[string, string, Server]>([
+  ['has no admin port', '127.0.0.1', at(-1)],
+  ['could not open it', '127.0.0.1', at(8080, { admin_addresses: [] })],
+  ['has bound another address', '127.0.0.2', at(8080, { admin_addresses: ['127.0.0.1'] })],
+  ['has bound only IPv4', '[::1]', at(8080, { admin_addresses: ['0.0.0.0'] })],
+  ['has another admin port, which is closed', '127.0.0.1', { ...at(9090), closed: 'http://127.0.0.1:9090' }],
+  ['has another client port', '127.0.0.1:12181', { ...at(8080), configuration: { client_port: 12181 } }],
+  ['is down', '127.0.0.1', { ...at(8080), isDown: true }],
+  ['is Apache, and the port does not name it', '127.0.0.1', {}],
+])('port 8080 gets no password, whatever it says, if the server %s', async (_, address, server) => {
+  const origins = Object.keys(await receivers(`-s ${address} ${digest}`, server));
+  expect(origins.filter((origin) => !origin.includes('//b:'))).toEqual([]);
+});
+
+test('a member whose admin port is closed keeps no password from the others', async () => {
+  const server = { ...at(9090), closed: 'http://a.invalid:9090' };
+  expect(await receivers(`-s a.invalid ${digest}`, server)).toEqual({ 'http://b:9090': 'all top' });
 });
 
 test.each([
@@ -146,14 +168,7 @@ test.each([
     expect(await receivers(`-s ${server} ${digest}`, { ...at(8080, https), handshake }), server).toEqual({});
 });
 
-test('a mapped server that reports HTTPS is asked by HTTPS', async () => {
-  const origins = Object.keys(await receivers(`-s a.invalid:12181 ${digest}`, at(8080, https)));
-  expect(origins).toEqual(['https://a:8080', 'https://b:8080']);
-});
-
-test.each<[string, string, Server]>([
-  ['a proxy without TLS stands before HTTPS', 'a', { ...at(8080, https), handshake: 'ERR_SSL_WRONG_VERSION_NUMBER' }],
-  ['HTTPS is untrusted, but not required', 'zks://a', { ...withoutVote, handshake: 'SELF_SIGNED_CERT_IN_CHAIN' }],
-])('port 8080 is asked by HTTP if %s', async (_, host, server) => {
-  expect(await receivers(`-s ${host}.invalid ${digest}`, server)).toHaveProperty(['http://a:8080'], administering);
+test('port 8080 is asked by HTTP if a proxy without TLS stands before HTTPS', async () => {
+  const server = { ...at(8080, https), handshake: 'ERR_SSL_WRONG_VERSION_NUMBER' };
+  expect(await receivers(`-s a.invalid ${digest}`, server)).toHaveProperty(['http://a:8080'], administering);
 });

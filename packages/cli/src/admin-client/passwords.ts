@@ -1,5 +1,5 @@
-// Decides which login a request carries, and where a password may go. The Authorization header holds it in clear, and
-// the client connection may not. passwords.test.ts has the resulting table.
+// Decides which login a request carries, and which connections are private enough for a password. The Authorization
+// header holds it in clear, and the client connection may not. passwords.test.ts has the resulting table.
 
 import { trim } from '@corral/protocol';
 import { isLoopbackAddress } from '@corral/server/cluster';
@@ -45,9 +45,13 @@ export const isPrivate = ({ host, tls }: Port): boolean =>
 /** True if the header has no password, or nobody on the network can read it. */
 export const revealsNothing = (header: string, port: Port): boolean => !hasPassword(header) || isPrivate(port);
 
+/** True if the user keeps passwords off the network, so that none may go to another machine in clear. */
+export const hidesPasswords = (target: Target): boolean =>
+  target.sasl !== undefined || serversOf(target).endpoints.some(({ tls }) => tls !== undefined);
+
 /** True if the caller's identity is as well protected at `port` as on the client connection. */
 export const isSafeFor = (target: Target, port: Port): boolean =>
-  revealsNothing(identityOf(target), port) || !serversOf(target).endpoints.every(isPrivate);
+  revealsNothing(identityOf(target), port) || !(hidesPasswords(target) || serversOf(target).endpoints.every(isPrivate));
 
 /**
  * The headers to try in turn while the server denies, and whether one was left out for lack of TLS. On the client

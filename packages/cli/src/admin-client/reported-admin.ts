@@ -2,7 +2,7 @@
 
 import { formatHostPort } from '@corral/protocol';
 import { askCommand, fourLetterWord, isCorral, readAnswer, reasonOf, refusalIn, textOf } from '@corral/server/cluster';
-import type { AdminResult, Answer, Fetch, Port } from '@corral/server/cluster';
+import type { AdminResult, Answer, Port } from '@corral/server/cluster';
 import { UsageError } from '../lib/exit-codes.ts';
 import { isDenied } from './failures.ts';
 import { isSilence } from './silence.ts';
@@ -60,6 +60,7 @@ export interface Unconfirmed {
   readonly failure?: string;
   /** The kind of `failure` of the reported port. */
   readonly listener?: AdminResult['listener'];
+  readonly isApache?: boolean;
   /** True if the server has no AdminServer, or another server answers in its place. */
   readonly isAbsent?: boolean;
   /** True if the server has other client ports than the one at which it was reached. */
@@ -72,17 +73,19 @@ export interface Unconfirmed {
   readonly guess?: Port | 'https';
 }
 
-/** The response to `vote`, which is empty if the word is not whitelisted. */
+/** The response to `vote`. If the word is not whitelisted, it has only the ports, and before 0.6 nothing. */
 export async function askVote(endpoint: Port, queryMs: number): Promise<Answer<'vote'> | Unconfirmed> {
   // A starting server opens its admin port first, and must not get a password in clear if it offers HTTPS.
   if (endpoint.port === 0) return { reason: 'its client port is unknown', clientPort: 'closed', guess: 'https' };
   try {
     // Apache logs a warning for an unknown four-letter word.
     const srvr = await fourLetterWord('srvr', endpoint, queryMs);
-    if (!isCorral(srvr) && refusalIn(srvr) !== 'not serving') return { reason: 'the server is not Corral' };
+    if (!isCorral(srvr) && refusalIn(srvr) !== 'not serving')
+      return { reason: 'the server is not Corral', isApache: true };
     const text = await fourLetterWord('vote', endpoint, queryMs).catch(() => undefined);
     if (text === undefined) return { reason: 'the server is not Corral, or an older release' };
-    return await readAnswer(new Response(text)).catch(() => ({}));
+    const json = refusalIn(text) === 'not whitelisted' ? text.slice(text.indexOf('\n')) : text;
+    return await readAnswer(new Response(json)).catch(() => ({}));
   } catch (error) {
     const failure = reasonOf(error, queryMs);
     return {
@@ -100,11 +103,13 @@ export async function reportedAdmin(endpoint: Port, queryMs: number): Promise<Po
   if ('reason' in vote) return vote;
   if (vote.admin_port === undefined) return { reason: 'vote is not in its 4lw.commands.whitelist', guess: 'https' };
   const reported = adminIn(vote, endpoint);
-  const wanted = { startId: ownerIn(vote).startId, clientPorts: [endpoint.port] };
+  const wanted = { ...('start_id' in vote && { startId: ownerIn(vote).startId }), clientPorts: [endpoint.port] };
   const isMapped = !isOwner(ownerIn(vote), wanted);
   if (reported === undefined) return { reason: 'admin.enableServer is false', isAbsent: true, isMapped };
   const known = { reported, acceptsClients: vote.admin_certificates === 'clients', guess: 'https' } as const;
   if (isMapped) return { ...known, reason: 'its client port is mapped to another one', isMapped };
+  if (Array.isArray(vote.admin_addresses) && vote.admin_addresses.length === 0)
+    return { ...known, reason: `${formatHostPort(reported)}: the server could not open this port`, isAbsent: true };
   const result = await askOwner(reported, wanted, queryMs);
   const { at, answer, reason, listener, isOwn } = result;
   if (isOwn) return reported;
@@ -135,8 +140,8 @@ export async function offersHttps({ host, port, tls }: Port, queryMs: number, is
 }
 
 /** True if no login would be accepted without TLS. Only under admin.certificates=clients does a denial carry advice. */
-export async function refusesPlainHttp(admin: Port, queryMs: number, send?: Fetch): Promise<boolean> {
-  const result = await askCommand(admin, 'vote', queryMs, {}, send);
+async function refusesPlainHttp(admin: Port, queryMs: number): Promise<boolean> {
+  const result = await askCommand(admin, 'vote', queryMs);
   return isDenied(result) && 'advice' in result.answer!;
 }
 

@@ -1,15 +1,16 @@
 // The addresses that --admin and the ensemble's configuration name.
 
 import { parseEnsembleConfig } from '@corral/protocol';
-import type { AdminPort, Port } from '@corral/server/cluster';
+import type { Port } from '@corral/server/cluster';
 import { serversOf, withSession } from '../connection/servers.ts';
 import type { Servers } from '../connection/servers.ts';
 import type { Target } from '../connection/target.ts';
 import { UsageError } from '../lib/exit-codes.ts';
+import type { ClaimedPort } from './ownership.ts';
 import { defaultPort } from './reported-admin.ts';
 
 /** Parses --admin, a list of `[https://]host[:port][/path]`. */
-export function adminAddresses(text: string, { endpoints }: Servers): AdminPort[] {
+export function adminAddresses(text: string, { endpoints }: Servers): ClaimedPort[] {
   // Reject user:password@ before splitting the list, because a password may contain a comma.
   if (text.includes('@'))
     throw new UsageError('--admin takes no user or password; pass an identity with --auth or CORRAL_AUTH');
@@ -25,6 +26,7 @@ export function adminAddresses(text: string, { endpoints }: Servers): AdminPort[
     return {
       host,
       port: port === undefined ? defaultPort : Number(port),
+      isNamed: true,
       ...secure,
       ...(commandUrl && { commandUrl }),
     };

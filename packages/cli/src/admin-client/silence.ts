@@ -26,7 +26,7 @@ export const knock = (port: Port, ms: number): Promise<Error | undefined> =>
     (error: unknown) => error as Error,
   );
 
-const addressesOf = async (host: string): Promise<string[]> =>
+export const addressesOf = async (host: string): Promise<string[]> =>
   (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
 
 export async function isThisMachine(host: string): Promise<boolean> {

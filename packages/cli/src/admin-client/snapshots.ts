@@ -6,6 +6,7 @@ import { lstat, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { ReadableStream } from 'node:stream/web';
+import { formatHostPort } from '@corral/protocol';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
 import { askCommand, hexOf, refusalIn } from '@corral/server/cluster';
 import { renameFile } from '@corral/server/platform';
@@ -13,6 +14,7 @@ import { queryTimeoutMs } from '../connection/servers.ts';
 import { nameExclusively, ownerOnly, withPartialFile } from '../lib/atomic-file.ts';
 import { CodedError, UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
+import { unproven } from './courier.ts';
 import { AdminError, asFailure } from './failures.ts';
 import type { Result } from './failures.ts';
 import { anonymous } from './passwords.ts';
@@ -133,6 +135,12 @@ function* copiedChunks(file: string): Iterable<Uint8Array> {
 /** Sends a snapshot to a server, which replaces all of its data, and returns the resulting zxid. */
 export async function restoreSnapshot(source: Omit<Source, 'signal'>, file: string): Promise<string> {
   const { ports, endpoint, authorization } = source;
+  const ownership = await ports.courier.ownership(endpoint);
+  if ('doubt' in ownership)
+    throw new CodedError(
+      'ConnectFailed',
+      `${formatHostPort(endpoint)}: the snapshot was not sent, because ${unproven(ownership.doubt)}`,
+    );
   const body = Readable.toWeb(Readable.from(copiedChunks(file))) as ReadableStream<Uint8Array>;
   const upload = {
     method: 'POST',

@@ -5,6 +5,7 @@ import type { AdminResult, Answer, Port } from '@corral/server/cluster';
 import { EnsembleConfigError, formatHostPort, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import { failureOf } from './failures.ts';
+import type { ClaimedPort } from './ownership.ts';
 import { adminIn, ownerIn } from './reported-admin.ts';
 
 /** The last zxid and the currentEpoch that a member votes with, or would after a repair with these losses. */
@@ -19,7 +20,7 @@ export interface Vote {
   /** The address that responded. */
   readonly at: string;
   /** Undefined if the AdminServer is disabled or its port is unknown. */
-  readonly admin: Port | undefined;
+  readonly admin: ClaimedPort | undefined;
   /** True with admin.certificates=clients. */
   readonly acceptsClients: boolean;
   readonly clientPorts: readonly unknown[];
@@ -48,7 +49,7 @@ export interface NoAnswer {
 export const isVote = (reply: Vote | NoAnswer): reply is Vote => 'id' in reply;
 
 /** Reads the response of the AdminServer `admin`. */
-export const voteIn = (result: AdminResult<'vote'>, admin: Port): Vote | NoAnswer =>
+export const voteIn = (result: AdminResult<'vote'>, admin: ClaimedPort): Vote | NoAnswer =>
   readVote(result.answer ?? {}, result.at, admin) ?? { at: result.at, failure: failureOf(result) };
 
 const forbidden = 'vote is not in its 4lw.commands.whitelist; name its AdminServer with --admin';
@@ -59,7 +60,8 @@ export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promi
     const text = await fourLetterWord('vote', endpoint, timeoutMs);
     if (refusalIn(text) === 'not whitelisted') return { at, failure: forbidden, isForbidden: true };
     const answer: Answer<'vote'> = await readAnswer(new Response(text)).catch(() => ({}));
-    const admin = adminIn(answer, endpoint);
+    const reported = adminIn(answer, endpoint);
+    const admin = reported && { ...reported, clientPort: endpoint };
     return (
       readVote(answer, at, admin) ?? { at, failure: answer.error ?? 'the server is not Corral, or an older release' }
     );
@@ -89,7 +91,7 @@ function readHistory(value: unknown): Vote['history'] {
   return { zxid, epoch, losses: losses.map(line) };
 }
 
-function readVote(answer: Answer<'vote'>, at: string, admin: Port | undefined): Vote | undefined {
+function readVote(answer: Answer<'vote'>, at: string, admin: ClaimedPort | undefined): Vote | undefined {
   const { server_id: id, leader_id: leader, client_ports: ports } = answer;
   if (typeof id !== 'number' || typeof answer.has_data !== 'boolean') return undefined;
   return {

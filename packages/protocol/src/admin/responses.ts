@@ -112,6 +112,8 @@ type Nothing = Readonly<Record<string, never>>;
 export type AdminAnswers = {
   /** Corral-only command: accepts a configuration version that an unknown server announces. */
   readonly accept_config: { readonly server_id: number };
+  /** Not in Apache. */
+  readonly admin_socket: { readonly directory: string; readonly instance: string };
   readonly configuration: {
     readonly client_port: number;
     readonly data_dir: string;
@@ -219,6 +221,8 @@ export type AdminAnswers = {
     readonly server_id: number;
     readonly client_ports: readonly number[];
     readonly admin_port: number;
+    /** The addresses that the AdminServer has bound. Empty if its port could not be opened. */
+    readonly admin_addresses: readonly string[];
     /** True if the admin port accepts only HTTPS. */
     readonly admin_https: boolean;
     /** The setting `admin.certificates`: with `clients`, use HTTPS and the client's certificate. Absent before 0.4. */

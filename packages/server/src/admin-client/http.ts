@@ -1,7 +1,8 @@
 // The HTTP client for AdminServers: sends commands and parses responses.
 
-import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { request as requestSecurely } from 'node:https';
+import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { TLSSocket } from 'node:tls';
@@ -35,18 +36,30 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 /** A fetch that supports client certificates and private CAs. With `tls`, a request body must be a stream. */
 export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
   if (tls === undefined) return fetch;
-  return (url, { method, headers, signal, body: sent }) =>
+  return fetchBy((url, options) => {
+    const asked = requestSecurely(url, { ...tls, ...options });
+    return asked.once('socket', (socket) => {
+      if (socket instanceof TLSSocket && !asked.reusedSocket) withLazyIssuers(socket);
+    });
+  });
+}
+
+/** A fetch over the connections that `connect` makes. Of a URL's origin, only the port is sent. */
+export const fetchOver = (connect: () => Socket): Fetch =>
+  fetchBy((url, options) => {
+    const { port, protocol, pathname, search } = new URL(url);
+    const host = `localhost:${port || (protocol === 'https:' ? 443 : 80)}`;
+    // An import would evaluate every export of the module, and so load Node's WebSocket client: 4 MB.
+    const { request } = process.getBuiltinModule('node:http');
+    return request({ ...options, path: pathname + search, createConnection: connect }).setHeader('host', host);
+  });
+
+const fetchBy =
+  (begin: (url: string, options: RequestOptions) => ClientRequest): Fetch =>
+  (url, { method, headers, signal, body: sent }) =>
     new Promise<IncomingMessage>((resolve, reject) => {
-      const options = {
-        ...tls,
-        method,
-        headers: Object.fromEntries(new Headers(headers)),
-        signal: signal ?? undefined,
-      };
-      const asked = request(url, options, resolve).on('error', reject);
-      asked.once('socket', (socket) => {
-        if (socket instanceof TLSSocket && !asked.reusedSocket) withLazyIssuers(socket);
-      });
+      const options = { method, headers: Object.fromEntries(new Headers(headers)), signal: signal ?? undefined };
+      const asked = begin(url, options).once('response', resolve).on('error', reject);
       if (sent instanceof ReadableStream) pipeline(sent, asked).catch(reject);
       else asked.end();
     }).then((answer) => {
@@ -54,7 +67,6 @@ export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
       const body = Readable.toWeb(answer) as ReadableStream<Uint8Array>;
       return new Response(body, { status: answer.statusCode ?? 500, headers: fields });
     });
-}
 
 /** A server closes idle connections, which can cross a request. Several pooled connections may be stale at once. */
 const attemptsMax = 4;

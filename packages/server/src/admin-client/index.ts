@@ -1,10 +1,12 @@
 // The client for a server's four-letter words and AdminServer. It imports nothing else of the server.
 
+export { adminSocketNames } from './admin-socket.ts';
 export { askMember, askServer, askSrvr, fourLetterWord, readSrvr, reasonOf, shortVersion } from './four-letter.ts';
 export type { Absence, Ask, Latency, Port, ServerFacts } from './four-letter.ts';
 export {
   askByWord,
   askCommand,
+  fetchOver,
   fetchWith,
   hexOf,
   objectsIn,

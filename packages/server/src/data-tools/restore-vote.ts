@@ -16,7 +16,7 @@ import {
 } from '@corral/core';
 import type { RestoredState } from '@corral/core';
 import { epochMax, epochOf, formatZxid } from '@corral/protocol';
-import type { Acl, Zxid } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
 import { lockDataDirs } from '../storage/data-lock.ts';
 import { planRepair } from './doctor-repair.ts';
 import type { Repair, RepairOptions } from './doctor-repair.ts';
@@ -76,8 +76,6 @@ export interface PlannedVote {
   /** The last zxid of the remaining history, and its currentEpoch. */
   readonly zxid: Zxid;
   readonly epoch: number;
-  /** The ACL of the remaining tree's root; undefined if there is no tree, or access rules restrict it further. */
-  readonly rootAcl: readonly Acl[] | undefined;
   /** Changes the files. The caller must hold the lock of the directories. */
   apply(): void;
 }
@@ -95,8 +93,8 @@ export function planVote(directories: DataDirectories, stamp: string, terms: Vot
     const repair = plan.make(stamp, terms, keepsData);
     const { starts, lastZxid: zxid } = repair.diagnosis;
     if (!starts || zxid === undefined) return undefined;
-    const { currentEpoch: epoch, rootAcl, isDoubtful } = plan;
-    return { repair, zxid, epoch, rootAcl, isDoubtful, apply: () => files.apply() };
+    const { currentEpoch: epoch, isDoubtful } = plan;
+    return { repair, zxid, epoch, isDoubtful, apply: () => files.apply() };
   };
   const whole = attempt(true);
   if (whole !== undefined && !(whole.isDoubtful && terms.follows === true)) return whole;
@@ -108,7 +106,6 @@ export function planVote(directories: DataDirectories, stamp: string, terms: Vot
 class VotePlan {
   currentEpoch = 0;
   isDoubtful = false;
-  rootAcl: readonly Acl[] | undefined;
   readonly #directories: DataDirectories;
   readonly #dirs: ReturnType<typeof directoriesOf>;
   readonly #files: PlannedFiles;
@@ -140,7 +137,6 @@ class VotePlan {
     const hasData = !isEmpty(files, directories);
     if (!hasData) this.#write(initializeFileOf(directories), new Uint8Array());
     const state = hasData ? recover(files, { ...this.#dirs, readOnly: true }, newState).target : undefined;
-    if (state?.access.isEnabled === false) this.rootAcl = state.tree.acl(0);
     const hasDiverged = state?.hasDiverged === true;
     if (hasDiverged) this.#acceptDigests(state, lastZxid);
     this.isDoubtful = hasDiverged || hasDiffered;

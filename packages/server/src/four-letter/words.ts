@@ -13,7 +13,7 @@ import { allNames, isWhitelisted } from '../status/shown-names.ts';
 import * as text from './format.ts';
 import { isLocalCaller } from '../util/addresses.ts';
 import { notServingText } from '../admin-client/not-serving.ts';
-import { vote } from '../status/vote-status.ts';
+import { portFields, vote } from '../status/vote-status.ts';
 
 export interface Call {
   /** IP address and port of the client that sent the four-letter word. */
@@ -109,6 +109,8 @@ export function* answerFourLetterWord(word: FourLetterWord, facts: ServerStatus,
   const isLocal = isLocalCaller(hostOf(call.callerAddress), facts.config);
   if (!isEnabled(word, facts, isLocal)) {
     yield `${word} is not executed because it is not in the whitelist.\n`;
+    // Otherwise the CLI would have to guess where a password may go.
+    if (word === 'vote') yield `${JSON.stringify(portFields(facts))}\n`;
     return;
   }
   if (!row.always && !facts.serving().serving) {

@@ -42,10 +42,7 @@ export class AdminPorts {
       if (result.status === 'fulfilled' && result.value !== undefined) this.#servers.push(result.value);
     }
     const [admin] = results;
-    if (config.adminPort === 0 && admin.status === 'fulfilled' && admin.value !== undefined) {
-      // `new URL` would reject an IPv6 address with a zone.
-      facts.assignedPorts.adminPort = Number(admin.value.url.split(':').at(-1));
-    }
+    if (admin.status === 'fulfilled') facts.admin = admin.value;
     for (const result of results) {
       if (result.status === 'rejected') throw result.reason;
     }

@@ -3,12 +3,9 @@
 
 import { randomUUID } from 'node:crypto';
 import { formatZxid } from '@corral/protocol';
-import type { Acl } from '@corral/protocol';
-import { superSubjects } from '../config/check-security.ts';
 import { planVote } from '../data-tools/restore-vote.ts';
 import type { PlannedVote, VoteTerms } from '../data-tools/restore-vote.ts';
 import type { Logger } from '../logging/logger.ts';
-import { closedAcl } from '../status/authorization.ts';
 import type { ServerStatus } from '../status/server-status.ts';
 import type { RemainingHistory, RestoreRequest, VoteRecovery } from '../status/vote-recovery.ts';
 import { lacksVote } from '../status/vote-status.ts';
@@ -19,7 +16,7 @@ const responseMs = 50;
 /** Epochs never decrease, so a mistyped one could exhaust them. */
 const epochRaiseMax = 65_536;
 
-type Examined = (RemainingHistory & Pick<PlannedVote, 'rootAcl'>) | string;
+type Examined = RemainingHistory | string;
 type Facts = Pick<ServerStatus, 'config' | 'ensemble'>;
 
 export class MemberRecovery implements VoteRecovery {
@@ -51,21 +48,6 @@ export class MemberRecovery implements VoteRecovery {
         if (this.#refusal === undefined && this.#cached === undefined) this.#examine();
       }, responseMs).unref();
     return this.#cached;
-  }
-
-  /** An empty tree is open to every local caller, whatever the ensemble's ACL was. */
-  rootAcl(): readonly Acl[] | undefined {
-    const ensemble = this.#facts.ensemble();
-    if (ensemble === undefined || ensemble.leader !== undefined) return undefined;
-    const { hasVote, lastLogged, obstacles } = ensemble.guards.status();
-    if (hasVote || lastLogged > 0) return undefined;
-    if (ensemble.currentEpoch < 0) {
-      const left = this.#cached ?? (obstacles.length === 0 ? undefined : this.#examine());
-      if (typeof left !== 'object') return closedAcl;
-      if (left.zxid > 0) return left.rootAcl ?? closedAcl;
-    } else if (obstacles.every(({ kind }) => kind === 'newEnsemble' || kind === 'newerConfig')) return undefined;
-    const { config } = this.#facts;
-    return config.superDigest || superSubjects(config).length > 0 ? closedAcl : undefined;
   }
 
   restore({ zxid, epoch, follows, dryRun }: RestoreRequest): RemainingHistory | string {
@@ -129,8 +111,8 @@ export class MemberRecovery implements VoteRecovery {
   #examine(): Examined {
     let result: Examined;
     try {
-      const { zxid, epoch, rootAcl, repair } = this.#plan({});
-      result = { zxid, epoch, rootAcl, losses: repair.losses };
+      const { zxid, epoch, repair } = this.#plan({});
+      result = { zxid, epoch, losses: repair.losses };
     } catch (error) {
       result = (error as Error).message;
     }

@@ -14,7 +14,7 @@ export {
 } from './files.ts';
 export { hasNodeOption, heapLimit, launchOptions, youngHeapLimit } from './launch.ts';
 export { hardMemoryLimit, isOutOfMemory, memoryHigh } from './memory.ts';
-export { makePrivateDirectory, newFileMode, newFileModeSync, protectSecret } from './permissions.ts';
+export { makePrivateDirectory, newFileMode, newFileModeSync, protectSecret, readingGroupOf } from './permissions.ts';
 export { describeProcess, hasLostParent, isAlive, startTicksOf } from './processes.ts';
 export { acceptStopRequests, acceptsStopRequests, apartFromTerminal, killTree, requestStop } from './signals.ts';
 export { openSocketDir, isListening, isUnbound } from './sockets.ts';

@@ -5,7 +5,7 @@ import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { errorCode } from './system.ts';
+import { errorCode, isWindows } from './system.ts';
 
 const setgid = 0o2000;
 
@@ -33,6 +33,17 @@ export async function newFileMode(file: string): Promise<number> {
   const dirs: Stats[] = [];
   for (const dir of directoriesOf(file)) dirs.push(await stat(dir));
   return (0o600 | groupAccess(dirs)) & 0o660;
+}
+
+/** The group that the operator lets read the data files in all of these `version-2` directories, if the umask agrees. */
+export async function readingGroupOf(versionDirs: readonly string[]): Promise<number | undefined> {
+  const groupOf = async (dir: string): Promise<number | undefined> => {
+    const [own, above] = await Promise.all([stat(dir), stat(dirname(dir))]);
+    const access = groupAccess([own, above]) | (own.gid === above.gid ? groupAccess([above]) & own.mode : 0);
+    return (access & 0o050) === 0o050 ? own.gid : undefined;
+  };
+  const groups = new Set(await Promise.all(versionDirs.map((dir) => groupOf(dir).catch(() => undefined))));
+  return groups.size === 1 && !isWindows() ? [...groups][0] : undefined;
 }
 
 /** A umask such as 027 admits the group too. Node cannot read the umask safely, but the empty directory shows it. */

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { connect } from 'node:net';
-import type { Server } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { hasCode, isWindows } from './system.ts';
 
@@ -13,6 +13,8 @@ export interface SocketDir {
   addressOf(name: string): string;
   /** The entry `name` appears only once the server listens, so one that refuses connections is stale. */
   listen(server: Server, name: string, temporary: string): Promise<void>;
+  /** Like `listen`, but admits only the user of this process, root, and `group` if the umask lets a group read. */
+  listenPrivately(server: Server, name: string, temporary: string, group?: number): Promise<void>;
   close(): void;
 }
 
@@ -50,6 +52,25 @@ const socketsIn = (dir: string, short: string, close: () => void): SocketDir => 
     await once(server.listen({ path: join(short, temporary), writableAll: true }), 'listening');
     fs.renameSync(join(dir, temporary), join(dir, name));
   },
+  async listenPrivately(server, name, temporary, group) {
+    // Until its mode is set, the umask decides who may connect.
+    const refuse = (connection: Socket): void => void connection.destroy();
+    await once(server.on('connection', refuse).listen(join(short, temporary)), 'listening');
+    const file = join(dir, temporary);
+    try {
+      const isShared = group !== undefined && (fs.statSync(file).mode & 0o040) !== 0;
+      if (isShared) fs.chownSync(file, -1, group);
+      fs.chmodSync(file, isShared ? 0o660 : 0o600);
+      if ((fs.statSync(file).mode & 0o007) !== 0) throw new Error(`${dir} does not keep the modes of its files`);
+      // Connections are accepted in order, so all earlier ones are refused once this one is.
+      await once(connect(join(short, temporary)).resume(), 'close');
+      server.off('connection', refuse);
+      fs.renameSync(file, join(dir, name));
+    } catch (error) {
+      fs.rmSync(file, { force: true });
+      throw error;
+    }
+  },
   close,
 });
 
@@ -57,15 +78,12 @@ function pipesIn(dir: string): SocketDir {
   // A copy of the directory has the same entries, but must not reach the same pipes.
   const { ino } = fs.statSync(dir, { bigint: true });
   const addressOf = (name: string): string => pipeAddress(`${name}.${ino}`);
-  return {
-    dir,
-    addressOf,
-    async listen(server, name) {
-      await once(server.listen(addressOf(name)), 'listening');
-      fs.writeFileSync(join(dir, name), '', { flag: 'wx' });
-    },
-    close: () => undefined,
+  const listen = async (server: Server, name: string): Promise<void> => {
+    await once(server.listen(addressOf(name)), 'listening');
+    fs.writeFileSync(join(dir, name), '', { flag: 'wx' });
   };
+  // By default, only the creator of a pipe and administrators may write to it.
+  return { dir, addressOf, listen, listenPrivately: listen, close: () => undefined };
 }
 
 /** True for the error of connecting to an address that no process holds. */

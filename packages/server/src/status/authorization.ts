@@ -1,4 +1,5 @@
-// Permissions of a caller of the admin server, by the access control lists of the tree and by the settings.
+// The rights of a caller of the admin server. Anyone may set the ACL of an open `/`, so the tree makes no administrator:
+// only the settings do, and access to the data files.
 
 import { accessPath, superIdentity } from '@corral/core';
 import type { EngineView, Identity } from '@corral/core';
@@ -9,47 +10,36 @@ import type { Config } from '../config/load.ts';
 import { parseConsoleUsers } from '../config/settings-console.ts';
 import { newNonce } from '../security/users.ts';
 import { identitiesOf } from '../security/x509.ts';
-import type { Authorization, Credential } from './server-status.ts';
-import { isLoopbackAddress } from '../util/addresses.ts';
+import type { Authorization, Credential, Right } from './server-status.ts';
 
 /** Maximum distinct ACLs to examine. With more, some are assumed to deny the caller. */
 export const listsMax = 1000;
 /** An ACL that grants nothing, for testing whether an identity bypasses ACLs. */
 export const closedAcl: readonly Acl[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
 
-/** The address, the certificate or the login must make an administrator alone, so a login never removes a right. */
-export function authorizationOf(
-  view: EngineView,
-  given: Credential,
-  config: Config,
-  rootAcl?: readonly Acl[],
-): Authorization {
+const allRights: readonly Right[] = ['inspect', 'change', 'snapshot', 'logs', 'restore'];
+
+/** The rights of the address, the certificate, the login and the socket add up, so none of them removes one. */
+export function authorizationOf(view: EngineView, given: Credential, config: Config): Authorization {
   const certified = identitiesOf(given.subject, superSubjects(config));
   const proven = provenBy(view, given, certified);
   if (proven === undefined) return 'unknown';
-  const address = { scheme: 'ip', id: given.address };
-  const own = [address, ...certified, ...proven];
-  const isLocal = isLoopbackAddress(given.address);
-  if (adminAcceptsClients(config)) {
-    if (isSuperuser(own)) return 'granted';
-    if (isLocal && isOpenToLocalCallers(view, rootAcl)) return isAdmitted(view, [address]) ? 'granted' : 'operator';
-    if (isConsoleAdmin(own, config)) return 'console admin';
-  } else {
-    // The login of an administrator counts in any scheme, because Kerberos cannot be used here.
-    if ([certified, proven].some((login) => login.length > 0 && isAdministrator(view, login, false, rootAcl)))
-      return 'granted';
-    if (isAdministrator(view, [address], isLocal, rootAcl)) return isAdmitted(view, own) ? 'granted' : 'operator';
+  const own = [{ scheme: 'ip', id: given.address }, ...certified, ...proven];
+  if (isSuperuser(own) || given.files === 'owner') return allRights;
+  const rights: Right[] = [];
+  if (given.files === 'group') rights.push('inspect', 'snapshot', 'logs');
+  if (isConsoleAdmin(own, config)) rights.push('inspect', 'change');
+  if (!adminAcceptsClients(config) && managesTree(view, own)) {
+    rights.push('inspect');
+    // ZooKeeper gives this identity a snapshot. That is harmless only if it could copy the tree as a client.
+    if (snapshotRefusal(view, own, config) === undefined) rights.push('snapshot');
   }
-  return isLocal && snapshotRefusal(view, own, config) === undefined ? 'reader' : 'denied';
+  return rights;
 }
 
 /** Only the settings make a superuser: by a certificate, a digest or a SASL user. */
 export const isSuperuser = (own: readonly Identity[]): boolean =>
   own.some(({ scheme }) => scheme === superIdentity.scheme);
-
-/** Asks with no identity, because an application may have put its own into the tree while that was open. */
-export const isOpenToLocalCallers = (view: EngineView, rootAcl?: readonly Acl[]): boolean =>
-  isAdministrator(view, [], true, rootAcl);
 
 function isConsoleAdmin(own: readonly Identity[], { consoleMode, consoleUsers }: Config): boolean {
   const levels = parseConsoleUsers(consoleUsers?.reveal() ?? '')!;
@@ -57,8 +47,8 @@ function isConsoleAdmin(own: readonly Identity[], { consoleMode, consoleUsers }:
 }
 
 /** True if the caller may see past data that no known ACL covers, as it could in the raw log. */
-export const mayReadLogs = (view: EngineView, own: readonly Identity[], isLocal: boolean, config: Config): boolean =>
-  adminAcceptsClients(config) ? isSuperuser(own) : isAdministrator(view, own, isLocal);
+export const mayReadLogs = (own: readonly Identity[], files: Credential['files']): boolean =>
+  isSuperuser(own) || files !== undefined;
 
 function provenBy(
   view: EngineView,
@@ -106,21 +96,19 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
   return 'a backup would show nodes or password hashes that this caller may not read; log in as the super user';
 }
 
-/** An administrator may change the server and read everything. `isLocal`: the caller is on this machine. */
-export function isAdministrator(
-  view: EngineView,
-  own: readonly Identity[],
-  isLocal: boolean,
-  acl: readonly Acl[] = view.tree.acl(0),
-): boolean {
-  const { permissions, access, state } = view;
-  // With access rules on, the caller must be able to read them: admin commands can read or replace the whole tree.
+/**
+ * True if the ACL of `/` or the access rules name these identities as the managers of the tree. With `mayBeAnyone`, it is
+ * enough that nothing keeps them from managing it.
+ */
+export function managesTree(view: EngineView, own: readonly Identity[], { mayBeAnyone = false } = {}): boolean {
+  const { permissions, access, state, tree } = view;
   const { isEnabled } = state.access;
   if (isEnabled && !access.mayRead(own, accessPath)) return false;
   const isNamedByRules = isEnabled && !access.mayRead([], accessPath);
-  // Any digest login succeeds, so permissions of world:anyone count only if the caller is local or named by an access
-  // rule.
+  const acl = tree.acl(0);
+  // Any digest login succeeds, so the permissions of world:anyone single out nobody.
   return Object.values(perms).every(
-    (perm) => permissions.names(acl, perm, own) || ((isLocal || isNamedByRules) && permissions.allows(acl, perm, own)),
+    (perm) =>
+      permissions.names(acl, perm, own) || ((mayBeAnyone || isNamedByRules) && permissions.allows(acl, perm, own)),
   );
 }

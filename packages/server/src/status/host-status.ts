@@ -73,6 +73,7 @@ interface StatusSources {
 export class HostStatus implements ServerStatus {
   recovery: VoteRecovery | undefined;
   readonly assignedPorts: NonNullable<ServerStatus['assignedPorts']> = {};
+  admin: ServerStatus['admin'];
   readonly settings: LiveSettings;
   readonly sessions: SessionReports;
   readonly shedConnections = (percentage: number) => shedConnections(this.#host, this.#listener, percentage);
@@ -355,7 +356,7 @@ export class HostStatus implements ServerStatus {
   }
 
   authorize(credential: Credential): Authorization {
-    return authorizationOf(this.#view, credential, this.config, this.recovery?.rootAcl());
+    return authorizationOf(this.#view, credential, this.config);
   }
 
   slowFsyncs(): number {

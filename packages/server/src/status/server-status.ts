@@ -3,6 +3,7 @@
 
 import type { Decision, Identity, Obstacle } from '@corral/core';
 import type { EnsembleConfig, SelfCheck } from '@corral/protocol';
+import type { FileAccess } from '../admin-client/admin-socket.ts';
 import type { Security } from '../security/security.ts';
 import type { Gap } from '../history/continuity.ts';
 import type { Selection } from '../storage/path-filter.ts';
@@ -156,14 +157,31 @@ export interface Credential {
   readonly address: string;
   /** Subject of the caller's certificate. */
   readonly subject?: string | undefined;
+  /** Set if the caller came through an admin socket. */
+  readonly files?: FileAccess | undefined;
 }
 
 /**
- * `unknown`: wrong credential or unknown scheme. `denied`: valid, but lacks ALL on the root. `reader`: lacks ALL, but
- * is local and may already read everything in a snapshot. `operator`: has ALL, but lacks the login that the server
- * requires for reading nodes. `console admin`: has that level in `console.users`, which does not bypass ACLs.
+ * What an admin command needs. `inspect` shows clients and settings, and `change` changes the server but no node. The
+ * others bypass ACLs: `snapshot` shows the present tree, `logs` its past too, and `restore` replaces it.
  */
-export type Authorization = 'granted' | 'operator' | 'console admin' | 'reader' | 'unknown' | 'denied';
+export type Right = 'inspect' | 'change' | 'snapshot' | 'logs' | 'restore';
+
+/** The rights of a caller, or `unknown` for a wrong credential or an unknown scheme. */
+export type Authorization = readonly Right[] | 'unknown';
+
+export interface AdminSocketPlace {
+  readonly directory: string;
+  /** Tells this run of the server from one with the same directory on another machine, or in a container. */
+  readonly instance: string;
+}
+
+/** Where the AdminServer listens. */
+export interface AdminListener {
+  readonly port: number;
+  readonly addresses: readonly string[];
+  locateSockets(): Promise<AdminSocketPlace | undefined>;
+}
 
 export interface Serving {
   readonly serving: boolean;
@@ -175,7 +193,9 @@ export interface Serving {
 export interface ServerStatus extends MetricsSource {
   readonly settings: LiveSettings;
   /** The ports that the operating system has assigned, for the settings that are 0. */
-  readonly assignedPorts?: Partial<Record<'clientPort' | 'secureClientPort' | 'adminPort', number>>;
+  readonly assignedPorts?: Partial<Record<'clientPort' | 'secureClientPort', number>>;
+  /** Undefined while the AdminServer is off, or if its port could not be opened. */
+  readonly admin?: AdminListener | undefined;
   /** Undefined for an embedded server, which cannot restart itself. */
   readonly recovery?: VoteRecovery | undefined;
   readonly sessions: Pick<SessionReports, 'list' | 'view' | 'end' | 'deleteWatchers'>;
@@ -222,10 +242,7 @@ export interface ServerStatus extends MetricsSource {
   /** Resets latencies and packet counts. The caller resets `metrics`. */
   resetServerStats(): void;
 
-  /**
-   * Decides whether a caller may change the server or read everything: the super user; identities that have ALL in the
-   * ACL of the root node; and, with the scheme ip, callers on this machine if it gives ALL to everyone.
-   */
+  /** status/authorization.ts has the rules. */
   authorize(credential: Credential): Authorization;
   readonly load: Pick<LoadMeter, 'recent' | 'growth'>;
   readonly guesses: LoginThrottle;
@@ -234,7 +251,7 @@ export interface ServerStatus extends MetricsSource {
   /** Reads committed transactions. Undefined if out of sync with a quorum, or if the files changed during the read. */
   decidedLog(after: number | undefined, selection?: Selection): Promise<CommittedLog | undefined>;
   /** Records that a backup has the log up to `zxid`. */
-  backupFetched?(backup: string, zxid: number): void;
+  backupFetched?(backup: string, zxid: number): Promise<void> | void;
   /** Replaces the tree with a snapshot. */
   restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }>;
 }

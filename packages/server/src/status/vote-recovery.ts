@@ -1,7 +1,5 @@
 // The interface through which status and admin commands restore the vote of a running member.
 
-import type { Acl } from '@corral/protocol';
-
 /** The history that a member would vote with, if its vote were restored. */
 export interface RemainingHistory {
   readonly zxid: number;
@@ -25,8 +23,6 @@ export interface VoteRecovery {
   readonly startId: string;
   /** A string says why the files cannot be repaired. Undefined until they are read, and with a vote or a leader. */
   remaining(): RemainingHistory | string | undefined;
-  /** The ACL that authorizes administrators while the tree is missing; undefined if the tree decides. */
-  rootAcl(): readonly Acl[] | undefined;
   /** Schedules the repair and the restart. A string is the reason for refusing. */
   restore(request: RestoreRequest): RemainingHistory | string;
 }

@@ -33,17 +33,22 @@ function historyOf({ recovery }: ServerStatus, ensemble: EnsembleStatus): AdminA
   return typeof left === 'string' ? { error: left } : historyFields(left);
 }
 
-export function vote(facts: ServerStatus): AdminAnswers['vote'] | typeof standalone {
-  const ensemble = facts.ensemble();
-  const config = { ...facts.config, ...facts.assignedPorts };
-  // The CLI finds the AdminServer by these fields, also that of a standalone server.
-  const ports = {
-    client_ports: [config.clientPort, config.secureClientPort].filter((port) => port !== undefined),
-    admin_port: config.adminEnabled ? config.adminPort : -1,
+/** The CLI finds the AdminServer by these fields, also that of a standalone server, and sends a password nowhere else. */
+export function portFields({ config, assignedPorts, admin }: ServerStatus) {
+  const { clientPort, secureClientPort } = { ...config, ...assignedPorts };
+  return {
+    client_ports: [clientPort, secureClientPort].filter((port) => port !== undefined),
+    admin_port: admin?.port ?? (config.adminEnabled ? config.adminPort : -1),
+    admin_addresses: admin?.addresses ?? [],
     admin_https: config.adminForceHttps,
     admin_certificates: config.adminCertificates,
-    ...(facts.selfCheck && { self_check: facts.selfCheck() }),
   };
+}
+
+export function vote(facts: ServerStatus): AdminAnswers['vote'] | typeof standalone {
+  const ensemble = facts.ensemble();
+  const { config } = facts;
+  const ports = { ...portFields(facts), ...(facts.selfCheck && { self_check: facts.selfCheck() }) };
   if (ensemble === undefined) return { ...standalone, ...ports };
   const { hasVote, hasData, historyId, nextConfig, obstacles } = ensemble.guards.status();
   const withPaths = (text: string): string =>

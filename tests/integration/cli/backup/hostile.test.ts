@@ -8,7 +8,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { listening } from '../../../harness/scoped.ts';
+import { fetchAsOwner } from '../../../harness/admin-socket.ts';
+import { listening, tunnelTo } from '../../../harness/scoped.ts';
 import { Scene, failing, moment } from '../backups.ts';
 import { virtualTime } from '../virtual-time.ts';
 import { hashOf, recordsIn } from '../../../../packages/cli/src/commands/backup/objects.ts';
@@ -140,7 +141,7 @@ describe('a server', () => {
   /** Passes requests on to the real server, and changes the answers to one command. */
   const liar = (scene: Scene, command: string, lie: (answer: Answer, response: ServerResponse) => unknown) =>
     listen(async ({ url = '' }, response) => {
-      const real = await fetch(`http://${scene.admin}${url}`, { headers: { authorization: 'ip' } });
+      const real = await fetchAsOwner(scene.dataDir, url);
       const answer = { headers: Object.fromEntries(real.headers), body: Buffer.from(await real.arrayBuffer()) };
       delete answer.headers['content-length'];
       delete answer.headers['transfer-encoding'];
@@ -225,9 +226,9 @@ describe('a server', () => {
   it('gives its log only to an administrator, whose password appears nowhere', async () => {
     const superDigest = `super:${createHash('sha1').update('super:hunter2').digest('base64')}`;
     const scene = await Scene.begin({ 'DigestAuthenticationProvider.superDigest': superDigest });
-    await scene.corral(['acl', 'set', '/', 'world:anyone:r', '-y', '-s', `127.0.0.1:${scene.server!.port}`]);
+    const admin = await tunnelTo(scene.admin);
     const as = (identity: string) =>
-      scene.corral(['backup', 'run', scene.location, '--admin', scene.admin], { env: { CORRAL_AUTH: identity } });
+      scene.corral(['backup', 'run', scene.location, '--admin', admin], { env: { CORRAL_AUTH: identity } });
     const runs = [await as(''), await as('digest:super:hunter3'), await as('digest:super:hunter\n2')];
     runs.push(await as('digest:super:hunter2\n'));
     expect(runs.map(({ code }) => code)).toEqual([4, 4, 2, 0]);

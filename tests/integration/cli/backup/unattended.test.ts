@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { tunnelTo } from '../../../harness/scoped.ts';
 import { freePort, freePorts } from '../../../harness/ports.ts';
 import { Scene, failing } from '../backups.ts';
 
@@ -33,6 +34,6 @@ it('does not retry a refused connection if another member serves, or denies acce
   const both = ['--admin', `127.0.0.1:${await freePort()},${scene.admin}`, ...forever];
   const { code, err } = await scene.backup('run', ...both);
   expect([code, err]).toEqual([0, expect.stringContaining('connection refused; using the other servers')]);
-  await scene.corral(['acl', 'set', '/', 'world:anyone:r', '-y', '-s', `127.0.0.1:${scene.server!.port}`]);
-  expect(await scene.backup('run', ...both)).toMatchObject({ code: 4 });
+  const denying = `127.0.0.1:${await freePort()},${await tunnelTo(scene.admin)}`;
+  expect(await scene.backup('run', '--admin', denying, ...forever)).toMatchObject({ code: 4 });
 });

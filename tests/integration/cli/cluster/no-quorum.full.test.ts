@@ -3,6 +3,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import type { Ensemble } from '../../../harness/ensemble.ts';
 import { prepareEnsemble, startEnsemble, tempDir } from '../../../harness/fixtures.ts';
 import type { Server } from '../../../harness/server.ts';
@@ -76,8 +77,7 @@ test('two of three empty servers start a new ensemble, but not beside a member w
   expect((await corral(two, ...command, '--auth', 'digest:any:body', '--dry-run')).code).toBe(0);
   expect((await corral(two, ...command, '--dry-run')).code).toBe(0);
   expect((await corral(two, 'cluster', 'recover', '--without', '3', '-y')).err).toContain('cluster initialize');
-  const url = `http://${two[0].address}:${two[0].adminPort}/commands/restore_vote?zxid=0x0`;
-  const refused = await fetch(url, { method: 'POST', headers: { authorization: 'ip' } });
+  const refused = await fetchAsOwner(two[0].dataDir, '/commands/restore_vote?zxid=0x0', { method: 'POST' });
   expect(await refused.text()).toContain('has seen no voter with data');
   expect(await two[0].word('vote')).toContain('"has_vote":false');
   expect((await corral(two, ...command)).code).toBe(0);
@@ -116,10 +116,7 @@ test.each(['log.', 'currentEpoch', 'acceptedEpoch'])('all members have lost %s',
   const ensemble = await startEnsemble(3);
   await corral(ensemble.members, 'create', '/a', 'kept');
   await servesNode(ensemble);
-  for (const { address, adminPort } of ensemble.members)
-    await (
-      await fetch(`http://${address}:${adminPort}/commands/snapshot`, { headers: { authorization: 'ip' } })
-    ).arrayBuffer();
+  for (const { dataDir } of ensemble.members) await fetchAsOwner(dataDir, '/commands/snapshot');
   // A restart begins a log file after the snapshot.
   await ensemble.stop('SIGKILL');
   await ensemble.start();

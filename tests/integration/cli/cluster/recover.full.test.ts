@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import type { Ensemble, EnsembleOptions } from '../../../harness/ensemble.ts';
 import { startEnsemble, tempDir } from '../../../harness/fixtures.ts';
 import type { Server } from '../../../harness/server.ts';
@@ -60,12 +61,8 @@ async function serves(ensemble: Ensemble, count: number): Promise<void> {
 const restoredIn = ({ members }: Ensemble): number[] =>
   members.filter((server) => server.logText().includes('the vote of this server is restored')).map(({ sid }) => sid);
 
-async function restoreVote(
-  { address, adminPort }: Server,
-  query: string,
-): Promise<{ zxid?: string; error: string | null }> {
-  const init = { method: 'POST', headers: { authorization: 'ip' } };
-  return (await fetch(`http://${address}:${adminPort}/commands/restore_vote?${query}`, init)).json() as never;
+async function restoreVote({ dataDir }: Server, query: string): Promise<{ zxid?: string; error: string | null }> {
+  return (await fetchAsOwner(dataDir, `/commands/restore_vote?${query}`, { method: 'POST' })).json() as never;
 }
 
 test('five damaged members continue with the longest history, also after a partial run', async () => {

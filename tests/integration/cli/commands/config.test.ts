@@ -13,7 +13,7 @@ import type { Answer, Port } from '@corral/server/cluster';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { adminIn, checkGuessedAdmin } from '../../../../packages/cli/src/admin-client/reported-admin.ts';
 import { hex } from '../../../../packages/cli/src/lib/output.ts';
-import { listenOnPort, suiteDir } from '../../../harness/scoped.ts';
+import { listenOnPort, suiteDir, tunnelTo } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const dir = suiteDir();
@@ -27,6 +27,8 @@ const corral = corralBesideServer({
   'audit.format': 'json',
   'audit.file': auditFile,
 });
+const stranger = async (line: string) =>
+  corral([...line.split(' '), '--admin', await tunnelTo(corral.server.adminUrls[0])]);
 const anonymous = (line: string) =>
   corral([...line.split(' '), '--admin', corral.server.adminUrls[0], '--timeout', '300s']);
 const operator = (line: string) => anonymous(`${line} --auth digest:root:hidden`);
@@ -69,7 +71,7 @@ it('get shows values and what a change needs, but no secret', async () => {
 });
 
 it('set needs the admin identity, is audited, and shows in diff', async () => {
-  expect(await anonymous('config set snapCount=500')).toMatchObject({
+  expect(await stranger('config set snapCount=500')).toMatchObject({
     code: 4,
     err: expect.stringContaining('--auth'),
   });
@@ -79,7 +81,7 @@ it('set needs the admin identity, is audited, and shows in diff', async () => {
     /snapCount: \(unset\) -> 500\nThis lasts until the server restarts. To keep it:\n {2}write snapCount=500 into/,
   );
   expect(lastAudited('admin.set_settings')).toMatchObject({
-    user: ['ip:127.0.0.1', 'digest:root'],
+    user: ['ip:127.0.0.1', 'files:owner', 'digest:root'],
     result: 'success',
     detail: 'snapCount: unset -> 500',
   });
@@ -115,7 +117,7 @@ it('session end needs the admin identity, is audited, and deletes the ephemerals
   await client.create('/open/e', '', { mode: 'ephemeral' });
   const id = hex(client.session!.id);
   expect((await anonymous(`session why ${id}`)).out).toContain('verdict: The session is alive.');
-  expect((await anonymous(`session end ${id} -y`)).code).toBe(4);
+  expect((await stranger(`session end ${id} -y`)).code).toBe(4);
   expect((await operator(`session end ${id} -y`)).out).toBe(`ended ${id}, and deleted 1 ephemeral node\n`);
   expect(lastAudited('admin.end_session')).toMatchObject({ result: 'success', detail: `session ${id}` });
   expect((await corral(['get', '/open/e'])).code).toBe(5);

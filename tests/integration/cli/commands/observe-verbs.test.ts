@@ -119,8 +119,10 @@ describe('corral top, ping and four-letter words', () => {
     expect(sessions).toMatchObject({ code: 3, out: expect.stringContaining(here) as string });
   });
 
-  it('explain how to whitelist a word', async () => {
-    expect((await corral(['conf'])).err).toMatch(/whitelist=conf.* --admin .*127.0.0.1:8080/);
+  it('ask the admin port for a word that is not in the whitelist', async () => {
+    expect((await corral(['conf'])).err).toContain(
+      "conf is not in 4lw.commands.whitelist, so this is the AdminServer's answer",
+    );
     expect(await json('conf', '--admin', admin())).toHaveProperty('0.client_port');
     expect(await corral(['srvr', '-s', '127.0.0.1:2'])).toMatchObject({
       code: 3,

@@ -191,9 +191,9 @@ describe('a word that is not in the whitelist', () => {
     ['names the port 0', () => ({ client_port: 0 }), 2],
     ['does not show its configuration', () => ({ error: 'Not authenticated' }), 2],
     [
-      'names it after a login',
+      'would name it only after a login',
       (port: number, login: boolean) => (login ? { client_port: port } : { error: 'Not authorized' }),
-      0,
+      2,
     ],
     ['belongs to a server without a quorum', () => ({ error: notServing }), 2],
   ])('is answered by a guessed admin port only if that is its own: one that %s', async (_, configuration, expected) => {
@@ -270,29 +270,29 @@ it.each([
   ['zk1', ['ip']],
 ])('after a denial by plain HTTP, %s has received the logins %j', async (host, expected) => {
   const sent: (string | null)[] = [];
-  vi.stubGlobal('fetch', (_: string, { headers }: RequestInit) => {
-    sent.push(new Headers(headers).get('authorization'));
+  vi.stubGlobal('fetch', (url: string, { headers }: RequestInit) => {
+    if (url.endsWith('/connections')) sent.push(new Headers(headers).get('authorization'));
     return Promise.resolve(Response.json({ error: 'Not authorized' }, { status: 403 }));
   });
   const target = { server: host, auth: [{ scheme: 'digest', id: 'super:hush' }], tls: undefined };
-  await new AdminPorts({ target, timeout: 300_000 }).ask({ host, port: 1 }, 'connections', { login: 'after denial' });
+  await new AdminPorts({ target, timeout: 300_000 }).ask({ host, port: 1, isNamed: true }, 'connections', {
+    login: 'after denial',
+  });
   expect(sent).toEqual(expected);
 });
 
 it.each([
-  ['config get -s zks://127.0.0.1:1 --auth digest:super:hush', false],
-  ['changes / --no-follow --admin zk1.invalid:1 --auth sasl:super:hush --timeout 1s', false],
-  ['changes / --no-follow --admin zk1.invalid:1 --auth sasl:super:hush --timeout 1s', true],
-])('%s sends its password by plain HTTP only to a port that may accept it: %s', async (line, mayAccept) => {
+  'config get -s zks://127.0.0.1:1 --auth digest:super:hush',
+  'changes / --no-follow --admin zk1.invalid:1 --auth sasl:super:hush --timeout 1s',
+])('%s sends no password by plain HTTP', async (line) => {
   const sent: (string | null)[] = [];
   vi.stubGlobal('fetch', (_: string, { headers }: RequestInit) => {
     sent.push(new Headers(headers).get('authorization'));
-    const denial = { error: 'Not authenticated', ...(!mayAccept && { advice: 'use HTTPS' }) };
-    return Promise.resolve(Response.json(denial, { status: 401 }));
+    return Promise.resolve(Response.json({ error: 'Not authenticated' }, { status: 401 }));
   });
   expect((await run(line)).code).not.toBe(0);
   expect(sent).not.toEqual([]);
-  expect(sent.join().includes('hush')).toBe(mayAccept);
+  expect(sent.join()).not.toContain('hush');
 });
 
 describe('advice', () => {

@@ -2,11 +2,13 @@
 // from commands that keep running. Its timeout is simulated, so that the test can count it.
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { tunnelTo } from '../../../harness/scoped.ts';
+import { superDigest } from '../../server/api/operations.ts';
 import * as f from '../../server/security/fixtures.ts';
 import { corralBesideServer, withAdmin } from '../corral.ts';
 import type { Ran, Surroundings } from '../corral.ts';
 
-const corral = corralBesideServer({ ...withAdmin, 'admin.rateLimiterIntervalInMS': 0 });
+const corral = corralBesideServer({ ...withAdmin, ...superDigest, 'admin.rateLimiterIntervalInMS': 0 });
 const silent = 'silent.invalid:1';
 let waits = 0;
 
@@ -51,7 +53,8 @@ it('a restore checks its result on the only member, although that has missed one
   vi.stubGlobal('fetch', (url: string, init: RequestInit) =>
     answering(url.includes('delete_watchers') ? `http://${silent}` : url, init),
   );
-  const { code, err } = await corral(['restore', '/late', '-y', '--admin', new URL(corral.server.adminUrls[0]).host]);
+  const admin = await tunnelTo(corral.server.adminUrls[0]);
+  const { code, err } = await corral(['restore', '/late', '-y', '--admin', admin, '--auth', 'digest:super:x']);
   expect([waits, code], err).toEqual([1, 0]);
 });
 

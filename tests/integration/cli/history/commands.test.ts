@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { tunnelTo } from '../../../harness/scoped.ts';
 import { tempDir } from '../../../harness/fixtures.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { flipByte } from '../../server/api/operations.ts';
@@ -42,7 +43,7 @@ describe('reading the past', () => {
   });
 
   it('names the cause of bad input, and writes nothing', async () => {
-    const { zk, corral, plain, zxid, dataDir } = await scene();
+    const { zk, corral, plain, zxid, dataDir, http } = await scene();
     await zk.create('/a', 'first');
     await zk.set('/a', 'second');
     const before = zxid();
@@ -68,8 +69,10 @@ describe('reading the past', () => {
     expect(await plain(`undo ${before} -y --data-dir ${dataDir}`)).toMatchObject(failure(1, 'is damaged'));
     expect(await corral('history /a')).toMatchObject(failure(1, '1 gap'));
     expect(zxid()).toBe(before);
-    await zk.setAcl('/', 'readOnly');
-    expect(await corral('history /a')).toMatchObject({ ...failure(4, 'Not authorized'), out: '' });
+    expect(await plain(`history /a --admin ${await tunnelTo(http.url)}`)).toMatchObject({
+      ...failure(4, 'Not authorized'),
+      out: '',
+    });
   });
 });
 

@@ -7,6 +7,7 @@ import { logFilesIn, snapshotsIn } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { cachesOf } from '../../../../packages/server/src/status/committed-log.ts';
+import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { listening } from '../../../harness/scoped.ts';
 import { Scene } from '../backups.ts';
@@ -190,8 +191,7 @@ it.each(['before a response', 'in a response'])('the CLI repeats reads whose con
     const breaks = !seen.has(url);
     seen.add(url);
     if (breaks && when === 'before a response') return void request.socket.destroy();
-    const headers = { authorization: request.headers.authorization! };
-    void fetch(`http://${scene.admin}${url}`, { headers }).then(async (answer) => {
+    void fetchAsOwner(scene.dataDir, url).then(async (answer) => {
       const bytes = Buffer.from(await answer.arrayBuffer());
       response.writeHead(answer.status, Object.fromEntries(answer.headers));
       if (breaks && url.includes('?')) response.write(bytes.subarray(0, bytes.length >> 1), () => request.socket.end());

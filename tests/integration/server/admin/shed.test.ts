@@ -2,16 +2,21 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import { until } from '../../../harness/wait.ts';
 import * as f from '../security/fixtures.ts';
 import { WireClient } from '../wire.ts';
 
 async function shed(
-  { adminUrl }: f.Started,
+  { adminUrl, server }: f.Started,
   body: string | null,
-  headers: Record<string, string> = { authorization: 'ip' },
+  headers: Record<string, string> = {},
+  { isOwner = true } = {},
 ): Promise<object> {
-  const response = await fetch(`${adminUrl}/commands/shed`, { method: 'POST', headers, body });
+  const init = { method: 'POST', headers, body };
+  const response = await (isOwner
+    ? fetchAsOwner(server.config.dataDir, '/commands/shed', init)
+    : fetch(`${adminUrl}/commands/shed`, init));
   const text = await response.text();
   return { status: response.status, ...(text.startsWith('{') && (JSON.parse(text) as object)) };
 }
@@ -31,7 +36,7 @@ it.each([0, 1])(
     const open = (at: number) =>
       at < 4 ? running.client(f.alice) : WireClient.open(running.server.port, undefined, { timeoutMs: 300_000 });
     const clients = await Promise.all(Array.from({ length: 160 }, (_, at) => open(at)));
-    const headers = { authorization: 'ip', 'content-type': 'application/json' };
+    const headers = { 'content-type': 'application/json' };
     for (const [percentage, closed, left] of [
       [0, 0, 160],
       [25, 40, 120],
@@ -69,7 +74,8 @@ it('closes nothing for a bad request or an unauthorized caller', async () => {
   for (const [error, texts] of Object.entries(bodies))
     for (const text of texts)
       expect(await shed(running, text)).toMatchObject({ status: 400, error: expect.stringContaining(error) as string });
-  expect(await shed(running, all, {})).toMatchObject({ status: 401 });
+  expect(await shed(running, all, {}, { isOwner: false })).toMatchObject({ status: 401 });
+  expect(await shed(running, all, { authorization: 'ip' }, { isOwner: false })).toMatchObject({ status: 403 });
   expect(await shed(running, all, { authorization: 'ip', origin: 'http://other.example' })).toMatchObject({
     status: 403,
   });

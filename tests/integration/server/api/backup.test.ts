@@ -14,10 +14,12 @@ const anyDigest = createHash('sha1').update('any:one').digest('base64');
 const secret = { path: '/vault', data: Buffer.from('SECRET'), acl: closedAcl, flags: 0 };
 const download = ({ http }: ApiServer, path: string) => http.with({ authorization: 'digest any:one' }).raw('GET', path);
 
-/** The caller of `download` may use every route, but lacks one permission on the root. */
+const reader = { scheme: 'digest', id: `any:${anyDigest}`, perms: 'cdrwa' };
+
+/** The caller of `download` may use every route, and the ACL of the root names it. */
 async function withReader(settings = {}): Promise<ApiServer> {
   const server = await apiServer({ ...superDigest, 'console.users': `admin digest:any:${anyDigest}`, ...settings });
-  const acl = [{ scheme: 'world', id: 'anyone', perms: 'cdrw' }];
+  const acl = [{ scheme: 'world', id: 'anyone', perms: 'cdrw' }, reader];
   await server.http.call('PUT /acl', { query: { path: '/' }, body: { acl } });
   return server;
 }
@@ -42,7 +44,7 @@ describe.each(['/api/v1/storage/backup', '/commands/snapshot'])('%s gives a mere
   it('nothing if the server demands a scheme that the reader lacks', async () => {
     const demand = { 'enforce.auth.enabled': true, 'enforce.auth.schemes': 'digest' };
     await using server = await apiServer({ ...demand, ...superDigest });
-    const acl = [{ scheme: 'world', id: 'anyone', perms: 'r' }];
+    const acl = [{ scheme: 'ip', id: '127.0.0.1', perms: 'cdrwa' }];
     await asSuper(server.http).call('PUT /acl', { query: { path: '/' }, body: { acl } });
     expect((await server.http.with({ authorization: 'ip' }).raw('GET', path)).status).toBe(403);
     expect((await download(server, path)).status).toBe(200);

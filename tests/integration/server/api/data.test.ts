@@ -139,7 +139,8 @@ describe.each(both)('a multi, $backend', ({ http }) => {
   });
 });
 
-describe.each(both)('bad input, $backend', ({ http, isLocal }) => {
+describe.each(both)('bad input, $backend', ({ server, isLocal }) => {
+  const http = isLocal ? server.owner : server.http;
   const node = '/api/v1/node?path=/bad';
   it.each([
     ['GET', '/api/v1/node', undefined, 400, 'query.path'],

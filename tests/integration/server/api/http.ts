@@ -15,6 +15,7 @@ import { opcodes, openAcl, records } from '@corral/protocol';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { startServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
+import { adminSocketIn } from '../../../harness/admin-socket.ts';
 import { WireClient } from '../wire.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -159,9 +160,14 @@ export const apiSettings = { 'admin.enableServer': true, 'admin.serverPort': 0, 
 
 export interface ApiServer extends RunningServer, AsyncDisposable {
   readonly http: HttpClient;
+  /** A client of the admin socket, and so an administrator. */
+  readonly owner: HttpClient;
   /** A client of the client port, which is closed with the server. */
   wire(): Promise<WireClient>;
 }
+
+export const ownerOf = ({ server }: RunningServer): HttpClient =>
+  new HttpClient('http://localhost', {}, { socketPath: adminSocketIn(server.config.dataDir) });
 
 /** A standalone server whose API takes writes. */
 export async function apiServer(settings: FlatSettings = {}): Promise<ApiServer> {
@@ -172,6 +178,7 @@ export async function apiServer(settings: FlatSettings = {}): Promise<ApiServer>
   return {
     ...running,
     http: new HttpClient(running.adminUrls[0]),
+    owner: ownerOf(running),
     wire: () => WireClient.open(running.port),
     async [Symbol.asyncDispose]() {
       await running.stop();

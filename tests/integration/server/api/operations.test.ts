@@ -12,7 +12,7 @@ import { tempDir } from '../../../harness/scoped.ts';
 import { until } from '../../../harness/wait.ts';
 import { TestEnsemble } from '../serving-ensemble.ts';
 import { WireClient, openAcl } from '../wire.ts';
-import { HttpClient, apiServer, apiSettings } from './http.ts';
+import { HttpClient, apiServer, apiSettings, ownerOf } from './http.ts';
 import { asSuper, closedAcl, createAll, flipByte, superDigest } from './operations.ts';
 
 const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
@@ -134,12 +134,13 @@ describe('GET /storage', () => {
       expect((await server.http.problem('GET /storage/verify', { query: { name } })).code).toBe('NotFound');
   });
 
-  it('gives a backup to a caller who may read everything, and not twice in a row', async () => {
+  it('gives a backup to an administrator who may read everything, and not twice in a row', async () => {
     await using server = await apiServer(superDigest);
     const client = await server.wire();
-    expect((await server.http.call('GET /storage')).backupRefusal).toBeNull();
+    expect((await server.http.call('GET /storage')).backupRefusal).toContain("needs the superuser's login");
+    expect((await server.owner.call('GET /storage')).backupRefusal).toBeNull();
     await client.call('create', { path: '/vault', data: null, acl: closedAcl, flags: 0 });
-    expect((await server.http.problem('GET /storage/backup')).code).toBe('Forbidden');
+    expect((await server.owner.problem('GET /storage/backup')).code).toBe('Forbidden');
     const response = await asSuper(server.http).open('GET', '/api/v1/storage/backup');
     expect(response.headers['content-disposition']).toBe('attachment; filename="snapshot.2"');
     const state = new RestoredState(server.server.host.options);
@@ -242,7 +243,8 @@ describe('a member of an ensemble', () => {
     expect(decision).toMatchObject({ proposed: { by: servers.leader }, decided: { at: expect.any(Number) } });
     expect(decision.accepted.length).toBeGreaterThanOrEqual(2);
 
-    const grown = await http.call('POST /reconfig/preview', {
+    const owner = ownerOf(follower);
+    const grown = await owner.call('POST /reconfig/preview', {
       body: { joining: ['server.5=127.0.0.1:1:2;127.0.0.1:3'] },
     });
     expect(grown).toMatchObject({ before: { quorum: 2, survives: 1 }, after: { voters: [1, 2, 3, 5], quorum: 3 } });
@@ -251,7 +253,7 @@ describe('a member of an ensemble', () => {
       expect((await http.problem('POST /reconfig/preview', { body })).code).toBe('BadArguments');
 
     const body = { leaving: [4], version: grown.version };
-    expect((await http.problem('POST /reconfig', { body })).code).toBe('NoAuth');
+    expect((await owner.problem('POST /reconfig', { body })).code).toBe('NoAuth');
     const stale = { ...body, version: '0xffffffffffffffff' };
     expect((await asSuper(http).problem('POST /reconfig', { body: stale })).code).toBe('BadVersion');
     const { version } = await asSuper(http).call('POST /reconfig', { body });

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { perms } from '@corral/client';
+import { tunnelTo } from '../../../harness/scoped.ts';
 import { randomOf } from '../../../../packages/core/src/testing/random-history.ts';
 import { expect, it } from 'vitest';
 import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
@@ -110,7 +111,8 @@ it('does not reset a stream for more hidden nodes than it can track', async () =
 
 const changesUrl = '/api/v1/changes?follow=false';
 const commands = ['txn_log', 'stored_snapshots', 'snapshot'].map((name) => `/commands/${name}`);
-const everyWay = [...commands, '/api/v1/txns', '/api/v1/history?path=/', changesUrl];
+const underAcls = ['/api/v1/txns', '/api/v1/history?path=/', changesUrl];
+const everyWay = [...commands, ...underAcls];
 const unlimited = { 'admin.rateLimiterIntervalInMS': 0 };
 
 async function served(http: HttpClient, authorization: string): Promise<string[]> {
@@ -121,7 +123,10 @@ async function served(http: HttpClient, authorization: string): Promise<string[]
 
 it('takes no right from a caller that logs in', async () => {
   await using server = await apiServer(unlimited);
-  for (const login of ['ip', 'digest ann:pw']) expect(await served(server.http, login)).toEqual(everyWay);
+  for (const login of ['ip', 'digest ann:pw']) {
+    expect(await served(server.owner, login)).toEqual(everyWay);
+    expect(await served(server.http, login)).toEqual(underAcls);
+  }
 });
 
 it('makes no administrator of a login and an address that each lack a permission on the root', async () => {
@@ -139,7 +144,7 @@ it('shows nothing without the login that the server requires', async () => {
   const settings = { ...unlimited, ...superDigest, sessionRequireClientSASLAuth: true, 'sasl.usersFile': users };
   await using server = await apiServer(settings);
   const { http } = server;
-  expect(await served(http, 'sasl carol:pw')).toEqual(everyWay);
+  expect(await served(http, 'sasl carol:pw')).toEqual(underAcls);
   expect(await served(http, 'digest super:x')).toEqual(commands);
   for (const login of ['ip', 'digest ann:pw', 'sasl carol:wrong']) expect(await served(http, login)).toEqual([]);
   expect((await http.with({ authorization: 'ip' }).raw('GET', '/commands/stat_reset')).status).toBe(200);
@@ -152,12 +157,13 @@ it('serves no route to another machine without TLS, even for the superuser', asy
   for (const login of ['ip', 'digest ann:pw']) expect(await served(server.http, login)).toEqual([]);
 });
 
-it('lets the CLI read the past with the SASL login that the server requires', async () => {
+it('lets the CLI read the past through a tunnel with the SASL login of the superuser', async () => {
   const scene = await Scene.begin();
   const users = fileWith(usersFileLine({ username: 'carol', password: 'pässword' }));
   await scene.stop();
-  await scene.startServer({ ...unlimited, sessionRequireClientSASLAuth: true, 'sasl.usersFile': users });
-  const where = ['--admin', scene.admin, '-s', `127.0.0.1:${scene.server!.port}`];
+  const sasl = { sessionRequireClientSASLAuth: true, 'sasl.usersFile': users, superUser: 'carol' };
+  await scene.startServer({ ...unlimited, ...sasl });
+  const where = ['--admin', await tunnelTo(scene.admin), '-s', `127.0.0.1:${scene.server!.port}`];
   for (const command of [
     ['history', '/value'],
     ['backup', 'run', scene.location],

@@ -17,7 +17,8 @@ function requestsTo({ http }: ApiServer): IncomingMessage[] {
   const requests: IncomingMessage[] = [];
   const note = (message: unknown): void => {
     const { request } = message as { request: IncomingMessage };
-    if (String(request.socket.localPort) === new URL(http.url).port) requests.push(request);
+    // The socket has no port of its own, so its callers name that of the server.
+    if (request.headers.host?.split(':')[1] === new URL(http.url).port) requests.push(request);
   };
   subscribe('http.server.request.start', note);
   onTestFinished(() => void unsubscribe('http.server.request.start', note));
@@ -43,6 +44,7 @@ it('only reads from the admin port, even with --write, and passes on nothing of 
     'GET /api/v1/load/view',
     'GET /api/v1/sessions',
     'GET /api/v1/sessions/0x1/view',
+    'GET /commands/admin_socket',
     'GET /commands/stored_snapshots',
     'GET /commands/txn_log',
     'GET /commands/vote',

@@ -201,7 +201,7 @@ it('waits for an unreachable server, and replaces an expired session', async () 
   await using late = await apiServer({ clientPort: port });
   await eventually(() => own.http.call('GET /node', at('/')));
   const [{ id }] = (await late.http.call('GET /sessions')).sessions;
-  await late.http.call('DELETE /sessions/{id}', { params: { id } });
+  await late.owner.call('DELETE /sessions/{id}', { params: { id } });
   await until(async () => (await own.http.call('GET /health')).session?.expiredAt);
   await late.http.call('POST /node', { ...at('/new'), body: {} });
   const writing = setInterval(

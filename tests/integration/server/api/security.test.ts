@@ -49,7 +49,8 @@ describe('capabilities', () => {
     const remote = from('192.0.2.1');
     const basic = `Basic ${Buffer.from('dave:pässword').toString('base64')}`;
     expect(await can(http)).toBe('read inspect');
-    expect(await can(as('ip'))).toBe('read inspect administer'); // as for the admin commands
+    expect(await can(as('ip'))).toBe('read inspect');
+    expect(await can(server.owner)).toBe('read inspect administer'); // as for the admin commands
     expect(await can(as('sasl eve:pässword'))).toBe('');
     expect(await can(remote)).toBe('');
     expect(await can(as('ip', remote))).toBe('');

@@ -18,7 +18,7 @@ const audited = (name: string, operation: string): unknown[] =>
 
 it('lists sessions in pages, ends one, and says why it ended', async () => {
   await using server = await apiServer(auditedIn('sessions'));
-  const { http } = server;
+  const http = server.owner;
   const clients = [await server.wire(), await server.wire(), await server.wire()];
   const ids = clients.map(({ sessionId }) => formatSessionId(sessionId));
   await clients[0].create('/e', '', 1);
@@ -57,7 +57,7 @@ it('changes settings all together or not at all, and audits the change', async (
     ...auditedIn('settings'),
     'DigestAuthenticationProvider.superDigest': 'a:hidden',
   });
-  const { http } = server;
+  const http = server.owner;
   const refused = await http.problem('POST /config', { body: { values: { maxClientCnxns: '1', tickTime: '5' } } });
   expect(refused).toMatchObject({ code: 'BadArguments', detail: expect.stringContaining('tickTime: needs a restart') });
   await server.wire();

@@ -6,6 +6,7 @@ import { multiBody } from '../../../../packages/core/src/testing/multi.ts';
 import type { Part } from '../../../../packages/core/src/testing/multi.ts';
 import { WireClient, openAcl } from '../wire.ts';
 import * as f from './fixtures.ts';
+import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import type { Command } from '../../../harness/server.ts';
 import { startEnsemble, startServer } from '../../../harness/fixtures.ts';
 import { until } from '../../../harness/wait.ts';
@@ -79,10 +80,13 @@ it('records who did what, and no value or secret', async () => {
     method: 'POST',
     headers: { authorization: 'digest eve:hidden', via: 'proxy' },
   });
-  await fetch(`${running.adminUrl}/commands/snapshot?streaming=false`, { headers: { authorization: 'ip' } });
+  await fetchAsOwner(running.server.config.dataDir, '/commands/snapshot?streaming=false');
   await running.server.stop();
   const more = ['resumeSession AuthFailed', 'admin.stat_reset NoAuth', 'admin.snapshot success', 'serverStop invoked'];
   expect(briefly(file).sort()).toEqual(['serverStart success', ...worked, ...more].sort());
+  expect(eventsOf(file).find(({ operation }) => operation === 'admin.snapshot')).toMatchObject({
+    user: ['ip:127.0.0.1', 'files:owner'],
+  });
   expect(eventsOf(file).find(({ operation }) => operation === 'create')).toMatchObject({
     session: formatSessionId(client.sessionId as never),
     user: ['ip:127.0.0.1', 'x509:CN=alice', 'digest:bob'],

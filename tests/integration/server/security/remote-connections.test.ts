@@ -32,7 +32,7 @@ async function openStream(server: f.Started, caller: Caller) {
   return answer.on('error', () => undefined).resume();
 }
 
-test('a local caller keeps its rights, and an entry in the ACL of the root adds none', async () => {
+test('a local caller may look, and the ACL of the root adds no right', async () => {
   await using server = await f.started(opened);
   const lines = [conf, 'GET /commands/cons', 'POST /commands/set_budgets', 'GET /ui/', 'GET /commands/txn_log'];
   const statuses = (caller: Caller) =>
@@ -45,7 +45,7 @@ test('a local caller keeps its rights, and an entry in the ACL of the root adds 
   const acl = [...openAcl, ...ids.map((id) => ({ perms: 31, id }))];
   await (await server.client(f.alice)).call('setACL', { path: '/', acl, version: -1 });
   for (const caller of [withHeader({}, 'ip'), withHeader(f.alice, 'x509'), withHeader({}, 'digest app:secret')])
-    expect(await statuses(caller)).toEqual([200, 200, 200, 200, 401]);
+    expect(await statuses(caller)).toEqual([200, 200, 403, 200, 403]);
   expect(await statuses(withHeader(superuser, 'ip'))).toEqual([200, 200, 200, 200, 200]);
   await (await server.client(superuser)).call('setACL', { path: '/', acl: acl.slice(1), version: -1 });
   for (const caller of [withHeader({}, 'ip'), withHeader(f.alice, 'x509'), withHeader(f.alice, 'digest app:secret')]) {

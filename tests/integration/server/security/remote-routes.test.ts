@@ -30,7 +30,7 @@ const forAnyone = [...probes, ...commandLines(['ruok', 'is_read_only', 'monitor'
 const forApplications = [
   ...forAnyone,
   ...['GET /', 'GET /ui', 'GET /ui/', 'GET /api/v1/unknown'],
-  ...commandLines(['vote']),
+  ...commandLines(['admin_socket', 'vote']),
   ...apiLines(['nothing', 'read', 'write']),
 ];
 const everything = [

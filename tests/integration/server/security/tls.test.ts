@@ -302,8 +302,6 @@ describe('warnings', () => {
 
 it('the AdminServer takes a certificate as an identity', async () => {
   const settings = {
-    // A local caller would be an administrator by its address.
-    'admin.trustLoopback': false,
     'admin.forceHttps': true,
     'admin.needClientAuth': true,
     'X509AuthenticationProvider.superUser': 'CN=alice',

@@ -39,8 +39,8 @@ test('proposal, ACKs and commit are listed in order, with server and time', () =
 test('AdminServers are those named, or port 8080 of each host', () => {
   const address = parseAddress('zk1:2181,zk2:2181,zk1:2182');
   expect(adminAddresses('[::1]:8081,zk9', address)).toEqual([
-    { host: '::1', port: 8081 },
-    { host: 'zk9', port: 8080 },
+    { host: '::1', port: 8081, isNamed: true },
+    { host: 'zk9', port: 8080, isNamed: true },
   ]);
   expect(() => adminAddresses('a b', address)).toThrow(UsageError);
 });

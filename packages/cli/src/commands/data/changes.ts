@@ -8,6 +8,7 @@ import type { Command } from 'commander';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';
 import { AdminError, linesOf } from '../../admin-client/failures.ts';
+import { identityOf, saslLoginOf } from '../../admin-client/passwords.ts';
 import { serversOf } from '../../connection/servers.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
@@ -48,7 +49,7 @@ function messageOf({ message, failures }: Pick<ChangeStreamError, 'message' | 'f
 }
 
 /** Gives an error of the stream its exit code, and the data for advice. */
-function explained(error: unknown, servers: readonly Admin[]): unknown {
+function explained(error: unknown, servers: readonly Admin[], { courier }: AdminPorts): unknown {
   const message = messageOf(error as Error);
   if (hasCode(error, 'BadArguments')) return new UsageError(`--since: ${message.replace(/^after: /, '')}`);
   const code = (['ConnectFailed', 'NoAuth'] as const).find((one) => hasCode(error, one));
@@ -58,7 +59,7 @@ function explained(error: unknown, servers: readonly Admin[]): unknown {
     const cause = (error as ChangeStreamError).failures?.find(({ url }) => url === urlOf(server))?.cause;
     return { ...unanswered(formatHostPort(server), cause, 0), reason: message, code };
   });
-  const withheld = code === 'NoAuth' ? servers.find((server) => server.withheld !== undefined)?.withheld : undefined;
+  const withheld = code === 'NoAuth' ? servers.map((server) => courier.withheldAt(server)).find(Boolean) : undefined;
   return Object.assign(new AdminError(failures, { alternative: withheld }), { message });
 }
 
@@ -69,7 +70,7 @@ async function print(path: string, flags: ChangesFlags, globals: GlobalOptions, 
   const ports = new AdminPorts(globals);
   const servers = await ports.find(flags.admin);
   await follow(path, flags, { ports, servers }, globals, context).catch((error: unknown) => {
-    throw explained(error, servers);
+    throw explained(error, servers, ports);
   });
 }
 
@@ -85,7 +86,7 @@ async function follow(
   const events = changes(servers.map(urlOf), path === '/' ? chroot || '/' : chroot + path, {
     after: flags.since,
     follow: flags.follow,
-    authorization: await ports.streamLogin(servers),
+    authorization: saslLoginOf(globals.target) ?? identityOf(globals.target),
     timeout: flags.follow ? undefined : globals.timeout,
     signal: context.interrupted(),
     fetch: (url, init) => ports.fetch(servers.find((server) => url.startsWith(`${urlOf(server)}/`))!)(url, init),

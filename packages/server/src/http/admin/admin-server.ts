@@ -6,6 +6,7 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
+import { AdminSockets } from './admin-sockets.ts';
 import { namesWithoutLogin } from './caller-names.ts';
 import { callerOf } from './command-callers.ts';
 import type { Caller } from './command-callers.ts';
@@ -16,7 +17,7 @@ import { KnownHosts } from '../common/known-hosts.ts';
 import { consolePath, linkPage, linkTo } from '../common/links.ts';
 import { limitConnections } from '../common/connection-limit.ts';
 import { adminAcceptsClients } from '../../config/check-security.ts';
-import type { ServerStatus } from '../../status/server-status.ts';
+import type { AdminListener, ServerStatus } from '../../status/server-status.ts';
 import { tryToBind } from '../../net/bind-addresses.ts';
 import type { BindOptions } from '../../net/bind-addresses.ts';
 import { listen } from './listen.ts';
@@ -58,10 +59,20 @@ const limits = {
 export async function startAdminServer(
   facts: ServerStatus,
   options: AdminOptions = {},
-): Promise<AdminServer | undefined> {
-  const { adminEnabled, adminAddress, adminPort } = facts.config;
-  if (!adminEnabled) return undefined;
+): Promise<(AdminServer & AdminListener) | undefined> {
+  const { config } = facts;
+  if (!config.adminEnabled) return undefined;
   const app = await buildAdminApp(facts, options);
+  const server = await openAdminPort(app, facts, options);
+  const serve = app.routing.bind(app);
+  const sockets = new AdminSockets({ config, port: server.port, serve, warn: options.warn });
+  await sockets.locate();
+  const close = async (): Promise<void> => void (await Promise.all([sockets.close(), server.close()]));
+  return { ...server, locateSockets: () => sockets.locate(), close };
+}
+
+async function openAdminPort(app: FastifyInstance, facts: ServerStatus, options: AdminOptions): Promise<AdminServer> {
+  const { adminAddress, adminPort } = facts.config;
   if (options.https === undefined) return listen(app, adminAddress, adminPort, bindOptions(facts, options));
   const acceptsClients = adminAcceptsClients(facts.config);
   const host = acceptsClients && adminAddress === '::' ? await anyAddress() : adminAddress;

@@ -6,7 +6,7 @@ import { identitiesOf } from '../../security/x509.ts';
 import type { ServerStatus } from '../../status/server-status.ts';
 import { allNames, isWhitelisted, noNames } from '../../status/shown-names.ts';
 import { isLoopbackAddress } from '../../util/addresses.ts';
-import { identify } from './command-callers.ts';
+import { admit, isRefused } from './command-callers.ts';
 import type { Caller } from './command-callers.ts';
 
 /** By the caller's address and certificate. It checks no password, because metrics may be served in the clear. */
@@ -24,6 +24,6 @@ export function namesWithoutLogin(
 
 /** One who may read the data files sees every name in them. */
 export function namesWithLogin(facts: ServerStatus, caller: Caller, word?: string): Names {
-  const verdict = identify(facts, caller);
-  return verdict === 'granted' || verdict === 'reader' ? allNames : namesWithoutLogin(facts, caller, word);
+  const rights = admit(facts, caller, 'inspect');
+  return !isRefused(rights) && rights.includes('snapshot') ? allNames : namesWithoutLogin(facts, caller, word);
 }

@@ -2,12 +2,14 @@
 
 import type { FastifyRequest } from 'fastify';
 import { trim } from '@corral/protocol';
+import type { FileAccess } from '../../admin-client/admin-socket.ts';
 import { adminAcceptsClients } from '../../config/check-security.ts';
 import type { Config } from '../../config/load.ts';
 import { tooManyGuesses } from '../../security/login-throttle.ts';
-import type { Authorization, Credential, ServerStatus } from '../../status/server-status.ts';
+import type { Credential, Right, ServerStatus } from '../../status/server-status.ts';
 import { arrivalOf } from '../common/arrival.ts';
 import { callerAddressOf } from '../common/caller-address.ts';
+import { fileAccessOf } from '../common/file-access.ts';
 import { subjectAt } from '../common/https.ts';
 
 export interface Caller {
@@ -15,6 +17,7 @@ export interface Caller {
   readonly callerAddress: string;
   /** Subject of the caller's certificate. */
   readonly subject: string | undefined;
+  readonly files?: FileAccess | undefined;
 }
 
 export interface Refused {
@@ -25,52 +28,48 @@ export interface Refused {
   readonly advice?: string;
 }
 
-type Verdict = Authorization | 'missing' | 'throttled';
-
 export function callerOf(request: FastifyRequest, config: Config): Caller {
-  const { authorization } = request.headers;
+  const shown = { authorization: request.headers.authorization, files: fileAccessOf(request) };
   if (!adminAcceptsClients(config))
-    return { authorization, callerAddress: callerAddressOf(request, config), subject: subjectAt(request.socket) };
+    return { ...shown, callerAddress: callerAddressOf(request, config), subject: subjectAt(request.socket) };
   const { address, subject } = arrivalOf(request, config);
-  return { authorization, callerAddress: address, subject };
+  return { ...shown, callerAddress: address, subject };
 }
 
-export function credentialOf({ authorization = '', callerAddress: address, subject }: Caller): Credential {
-  const [, scheme, credential] = /^([^ ]*)(.*)$/s.exec(trim(authorization))!;
-  return { scheme, credential: trim(credential), address, subject };
+export function credentialOf({ authorization, callerAddress: address, subject, files }: Caller): Credential {
+  // No web page can reach an admin socket, so the header is not needed there.
+  const header = authorization ?? (files === undefined ? '' : 'ip');
+  const [, scheme, credential] = /^([^ ]*)(.*)$/s.exec(trim(header))!;
+  return { scheme, credential: trim(credential), address, subject, files };
 }
 
-export function identify(facts: ServerStatus, caller: Caller): Verdict {
+/** All rights of a caller that has the `needed` one. A password that does not give it counts as a guess. */
+export function admit(facts: ServerStatus, caller: Caller, needed: Right): readonly Right[] | Refused {
   const credential = credentialOf(caller);
-  const { scheme, address } = credential;
-  if (scheme === '') return 'missing';
-  const hasPassword = scheme === 'digest' || scheme === 'sasl';
-  if (hasPassword && !facts.guesses.admits(scheme, address)) return 'throttled';
-  const verdict = facts.authorize(credential);
-  if (hasPassword && verdict !== 'granted' && verdict !== 'console admin') facts.guesses.count(scheme, address);
-  return verdict;
+  const { scheme, address, files } = credential;
+  if (scheme === '') return refusal(facts.config, refusals.missing);
+  // Other local users share the address, and must not lock out the owner of the files.
+  const isGuess = (scheme === 'digest' || scheme === 'sasl') && files !== 'owner';
+  if (isGuess && !facts.guesses.admits(scheme, address)) return refusal(facts.config, refusals.throttled);
+  const rights = facts.authorize(credential);
+  if (rights !== 'unknown' && rights.includes(needed)) return rights;
+  if (isGuess) facts.guesses.count(scheme, address);
+  return rights === 'unknown' ? refusal(facts.config, refusals.unknown) : denial(facts.config, needed);
 }
 
-/** Undefined if the caller may run the commands that show no node data. */
-export function checkIdentity(facts: ServerStatus, caller: Caller, command?: string): Refused | undefined {
-  const verdict = identify(facts, caller);
-  if (verdict === 'granted' || verdict === 'operator' || verdict === 'console admin') return undefined;
-  return refusalOf(verdict, facts.config, command);
+export const isRefused = (result: readonly Right[] | Refused): result is Refused => 'kind' in result;
+
+/** Undefined if the caller has the `needed` right. */
+export function checkIdentity(facts: ServerStatus, caller: Caller, needed: Right): Refused | undefined {
+  const result = admit(facts, caller, needed);
+  return isRefused(result) ? result : undefined;
 }
-
-const needsSuperuser =
-  'this command needs the superuser: use HTTPS with its certificate (X509AuthenticationProvider.superUser), ' +
-  'such as admin.pem of corral init';
-
-const needsAdministrator =
-  'with admin.certificates=clients, the ACL of / makes no administrator: use HTTPS with the certificate of the ' +
-  'superuser, such as admin.pem of corral init, or give this caller the level admin in console.users';
 
 const refusals = {
   missing: {
     status: 401,
     error: 'Auth info is missing for the command',
-    advice: 'send the header "Authorization: x509" with a certificate, or "Authorization: ip" from this machine',
+    advice: 'send the header "Authorization: x509" with a certificate, or use the admin socket on this machine',
   },
   unknown: {
     status: 401,
@@ -78,19 +77,25 @@ const refusals = {
     advice:
       'the header Authorization has a wrong password or scheme; with a certificate, "Authorization: x509" is enough',
   },
-  operator: { status: 401, error: 'Not authenticated', advice: needsSuperuser },
-  'console admin': { status: 403, error: 'Not authorized', advice: needsSuperuser },
-  denied: { status: 403, error: 'Not authorized', advice: needsAdministrator },
-  reader: { status: 403, error: 'Not authorized', advice: needsAdministrator },
   throttled: { status: 429, error: tooManyGuesses, advice: 'wait, or use a certificate without a password' },
 } as const;
 
-/** These show or replace all data, so the level admin is not enough. */
-export const superuserCommands: ReadonlySet<string> = new Set(['snapshot', 'stored_snapshots', 'txn_log', 'restore']);
+/** Their advice is about certificates. */
+function refusal(config: Config, { advice, ...rest }: Omit<Required<Refused>, 'kind'>): Refused {
+  return { kind: 'refused', ...rest, ...(adminAcceptsClients(config) && { advice }) };
+}
 
-export function refusalOf(verdict: Exclude<Verdict, 'granted'>, config: Config, command = ''): Refused {
-  const { status, error, advice: usual } = refusals[verdict];
-  const isLevelUseless = superuserCommands.has(command) || config.consoleMode === 'off';
-  const advice = usual === needsAdministrator && isLevelUseless ? needsSuperuser : usual;
-  return { kind: 'refused', status, error, ...(adminAcceptsClients(config) && { advice }) };
+export function denial(config: Config, needed: Right): Refused {
+  const isLevelEnough = (needed === 'inspect' || needed === 'change') && config.consoleMode !== 'off';
+  const isForGroup = needed !== 'change' && needed !== 'restore';
+  const ways = [
+    adminAcceptsClients(config)
+      ? 'use HTTPS with its certificate (X509AuthenticationProvider.superUser), such as admin.pem of corral init'
+      : 'log in as that, such as with --auth digest:super:PASSWORD',
+    ...(isLevelEnough ? ['give this caller the level admin in console.users'] : []),
+    "run corral on the server's machine, as " +
+      (isForGroup ? 'a user who can read the data directory' : "the server's user or root"),
+  ];
+  const advice = `the ACL of / makes no administrator, and this command needs the superuser: ${ways.join('; or ')}`;
+  return { kind: 'refused', status: 403, error: 'Not authorized', advice };
 }

@@ -10,6 +10,8 @@ import type { BindOptions } from '../../net/bind-addresses.ts';
 export interface AdminServer {
   /** The URL that the HTTP server listens on, with the port that was actually bound. */
   readonly url: string;
+  readonly port: number;
+  readonly addresses: readonly string[];
   close(): Promise<void>;
 }
 
@@ -37,5 +39,9 @@ export async function listen(
     return app.close();
   };
   const shownHost = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
-  return { url: `${scheme}://${shownHost}:${bound.port}`, close };
+  const addresses = [
+    ...(app.addresses() as AddressInfo[]).map(({ address }) => address),
+    ...(second.listening ? [added!] : []),
+  ];
+  return { url: `${scheme}://${shownHost}:${bound.port}`, port: bound.port, addresses, close };
 }

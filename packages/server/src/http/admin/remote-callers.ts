@@ -13,6 +13,7 @@ import type { Refused } from './command-callers.ts';
 import { metricsPaths, readinessPaths } from './request-checks.ts';
 import { auditEventOf, primaryNameOf, queryOf, sendOutcome } from './serve-command.ts';
 import type { Reporters } from './serve-command.ts';
+import { neededRights } from './snapshot-commands.ts';
 
 export interface GuardOptions extends Reporters {
   /** True if a request to the HTTP API has a password, token or cookie that the server knows. Throws if it is wrong. */
@@ -27,8 +28,8 @@ const openCommands = new Set(['ruok', 'is_read_only', 'monitor', 'server_stats']
 const consoleRoutes = new Set(['/', consolePath.slice(0, -1), `${consolePath}*`]);
 
 function audienceOf(request: FastifyRequest, command: string | undefined): Audience {
-  // The client port tells every client the same, and the CLI finds the admin port by it.
-  if (command === 'vote') return 'clients';
+  // The client port tells every client the same, and the CLI finds the admin port by it, and then the admin socket.
+  if (command === 'vote' || command === 'admin_socket') return 'clients';
   if (command !== undefined) return openCommands.has(command) ? 'anyone' : 'administrators';
   // HAProxy probes with OPTIONS, whose answer lists only methods.
   if (request.is404) return request.method === 'OPTIONS' ? 'anyone' : 'administrators';
@@ -65,7 +66,8 @@ function refusalOf(
   const hasPassword = /^\s*(digest|sasl) /.test(caller.authorization ?? '');
   if (subject === undefined && !hasPassword) return unidentified('without an identity');
   // A certificate suffices here. The commands with a guard demand the header too, which no other site can add.
-  return checkIdentity(facts, { ...caller, authorization: caller.authorization ?? 'ip' }, command);
+  const needed = Object.entries(neededRights).find(([name]) => name === command)?.[1] ?? 'inspect';
+  return checkIdentity(facts, { ...caller, authorization: caller.authorization ?? 'ip' }, needed);
 }
 
 /** Call it before any route is added. */

@@ -113,7 +113,9 @@ async function runCommand(
   query: Readonly<Record<string, string>>,
 ): Promise<Outcome> {
   const isGuarded = needsIdentity(command, caller, facts);
-  const denied = isGuarded ? checkIdentity(facts, caller) : undefined;
+  const denied = isGuarded
+    ? checkIdentity(facts, caller, command.guard === 'changes' ? 'change' : 'inspect')
+    : undefined;
   let event = auditEventOf(command.name, caller, denied);
   const describe = (detail: string): void => void (event = { ...event, detail });
   const fields: Fields = denied === undefined ? await command.run(facts, query, describe, caller) : {};
@@ -124,10 +126,11 @@ async function runCommand(
 
 export function auditEventOf(
   name: string,
-  { authorization, callerAddress, subject }: Caller,
+  { authorization, callerAddress, subject, files }: Caller,
   outcome?: Outcome,
 ): AuditEvent {
-  const ids = { ip: callerAddress, x509: subject, digest: /^\s*digest +([^:]*):/.exec(authorization ?? '')?.[1] };
+  const digest = /^\s*digest +([^:]*):/.exec(authorization ?? '')?.[1];
+  const ids = { ip: callerAddress, x509: subject, digest, files };
   const identities = Object.entries(ids).flatMap(([scheme, id]) => (id === undefined ? [] : [{ scheme, id }]));
   const status = outcome?.kind === 'refused' ? outcome.status : 200;
   const failure = status === 401 || status === 403 ? errorCodes.NoAuth : errorCodes.SystemError;

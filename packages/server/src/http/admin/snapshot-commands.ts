@@ -4,9 +4,9 @@
 import { ProtocolError, formatZxid, isSafeZxid } from '@corral/protocol';
 
 import { NoRoomForSnapshot } from '../../host/uploaded-state.ts';
-import type { ServerStatus, TakenSnapshot } from '../../status/server-status.ts';
+import type { Right, ServerStatus, TakenSnapshot } from '../../status/server-status.ts';
 import { parseSelection } from '../../storage/path-filter.ts';
-import { credentialOf, identify, refusalOf, superuserCommands } from './command-callers.ts';
+import { admit, checkIdentity, isRefused } from './command-callers.ts';
 import type { Caller, Refused } from './command-callers.ts';
 import type { Fields } from './json.ts';
 import { serveStoredSnapshots } from './stored-snapshots.ts';
@@ -58,7 +58,15 @@ export const privileged = [
 
 export type PrivilegedName = (typeof privileged)[number]['name'];
 
-const showsNodes = new Set<PrivilegedName>(['snapshot', 'stored_snapshots', 'txn_log']);
+export const neededRights: Readonly<Record<PrivilegedName, Right>> = {
+  hand_over: 'change',
+  hand_over_to: 'change',
+  restore: 'restore',
+  shed_connections: 'change',
+  snapshot: 'snapshot',
+  stored_snapshots: 'logs',
+  txn_log: 'logs',
+};
 
 export interface PrivilegedCall extends Caller {
   readonly name: PrivilegedName;
@@ -113,13 +121,10 @@ export async function runPrivileged(
   limiter: RateLimiter,
   onError: (error: unknown) => void,
 ): Promise<Outcome> {
-  const verdict = identify(facts, call);
-  // Allow `snapshot` for a caller who may read every node, since it could copy the tree as a client anyway.
-  const isReader = verdict === 'reader' && call.name === 'snapshot';
-  const isOperator = verdict === 'operator' && !showsNodes.has(call.name);
-  const isConsoleAdmin = verdict === 'console admin' && !superuserCommands.has(call.name);
-  if (verdict !== 'granted' && !isReader && !isOperator && !isConsoleAdmin)
-    return refusalOf(verdict, facts.config, call.name);
+  const rights = admit(facts, call, neededRights[call.name]);
+  if (isRefused(rights)) return rights;
+  // Such a caller has the snapshot only because it may read every node.
+  const isReader = call.name === 'snapshot' && !rights.includes('logs');
   const row = privileged.find((candidate) => candidate.name === call.name);
   if (row?.method !== call.method) return refused(500, `${call.name} needs the method ${row?.method ?? 'of its kind'}`);
   if (call.name === 'shed_connections') return shed(facts, call.body);
@@ -136,8 +141,8 @@ export async function runPrivileged(
     return refused(400, 'expected a snapshot as application/octet-stream');
   }
   // A separate limit keeps unprivileged readers from using up the operator's snapshots.
-  const isAllowed = limiter.allow(isReader ? 'snapshot of a reader' : call.name, performance.now());
-  if (!isAllowed && !(verdict === 'granted' && (await followsGap(facts, call)))) {
+  const isAllowed = limiter.allow(isReader ? 'snapshot of a reader' : limitOf(call), performance.now());
+  if (!isAllowed && (isReader || !(await followsGap(facts, call)))) {
     metrics.counter(`${call.name}_rate_limited_count`).add(1);
     return refused(429, 'Rate limit exceeded');
   }
@@ -152,6 +157,10 @@ export async function runPrivileged(
     return refused(500, `${call.name} failed${reason}`);
   }
 }
+
+/** Each backup has a limit of its own, so that it can run after `corral snapshot save`. */
+const limitOf = ({ name, query: { backup = '' } }: PrivilegedCall): string =>
+  name === 'snapshot' && /^[0-9a-f]{16}$/.test(backup) ? `snapshot of backup ${backup}` : name;
 
 async function shed(facts: ServerStatus, body: PrivilegedCall['body']): Promise<Outcome> {
   const percentage = await readPercentage(body);
@@ -191,7 +200,7 @@ async function handOverTo(facts: ServerStatus, limiter: RateLimiter, id: string)
 /** Requires an administrator, because the logs contain past data that the current ACLs do not cover. */
 async function txnLog(
   facts: ServerStatus,
-  { after, labels, select, backup, backup_succeeded: succeeded }: Partial<PrivilegedCall['query']>,
+  { after, labels, select, backup, backup_at: backupAt, backup_succeeded: succeeded }: Partial<PrivilegedCall['query']>,
 ): Promise<Outcome> {
   const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
   if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
@@ -209,8 +218,9 @@ async function txnLog(
       503,
       'the committed log is unavailable: this server is not in sync with a quorum, or its files just changed',
     );
-  if (backup !== undefined && after !== undefined && log.reach === 'follows')
-    facts.backupFetched?.(backup, Number(after));
+  const position = log.reach === 'follows' && after !== undefined ? after : backupAt;
+  if (backup !== undefined && position !== undefined && isZxid(position))
+    await facts.backupFetched?.(backup, Number(position));
   if (succeeded === 'true') facts.disk?.backups.succeeded();
   const headers = {
     history: log.history,
@@ -229,7 +239,8 @@ async function txnLog(
 async function snapshot(facts: ServerStatus, call: PrivilegedCall, isReader: boolean): Promise<Outcome> {
   const taken = await facts.takeSnapshot();
   // An ACL may have been tightened while the snapshot was written.
-  if (isReader && facts.authorize(credentialOf(call)) === 'denied') return refusalOf('denied', facts.config, call.name);
+  const denied = isReader ? checkIdentity(facts, call, 'snapshot') : undefined;
+  if (denied !== undefined) return denied;
   const headers = { last_zxid: formatZxid(taken.zxid), snapshot_size: String(taken.bytes) };
   const streaming = (call.query['streaming'] ?? 'true').toLowerCase() === 'true';
   return streaming ? { kind: 'stream', snapshot: taken, headers } : { kind: 'fields', fields: {}, headers };

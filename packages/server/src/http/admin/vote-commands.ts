@@ -50,6 +50,11 @@ function restoreVote(facts: ServerStatus, query: Call['query'], describe: Call['
   return typeof left === 'string' ? { error: left } : { server_id: ensemble.sid, ...historyFields(left) };
 }
 
+/** It is here because a member with an emptied disk has no other administrator than the superuser. */
+async function adminSocket(facts: ServerStatus): Promise<Answer<'admin_socket'>> {
+  return (await facts.admin?.locateSockets()) ?? { error: 'this server has no admin socket; its log has the reason' };
+}
+
 export const voteCommands = [
   {
     name: 'accept_config',
@@ -58,6 +63,13 @@ export const voteCommands = [
     always: true,
     guard: 'changes',
     run: acceptConfig,
+  },
+  {
+    name: 'admin_socket',
+    meaning: 'The directory of the admin sockets, which it makes anew if they are missing. Not in Apache.',
+    aliases: [],
+    always: true,
+    run: adminSocket,
   },
   {
     name: 'initialize',

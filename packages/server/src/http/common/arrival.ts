@@ -2,9 +2,11 @@
 
 import { TLSSocket } from 'node:tls';
 import type { FastifyRequest } from 'fastify';
+import type { FileAccess } from '../../admin-client/admin-socket.ts';
 import type { Config } from '../../config/load.ts';
 import { isLocalCaller, isLoopbackAddress } from '../../util/addresses.ts';
 import { callerAddressOf, isProxied, lastEntryOf, peerOf } from './caller-address.ts';
+import { fileAccessOf } from './file-access.ts';
 import { subjectAt } from './https.ts';
 import { hostNameOf } from './known-hosts.ts';
 
@@ -17,6 +19,8 @@ export interface Arrival {
   readonly isSecure: boolean;
   /** Subject of the caller's certificate. */
   readonly subject: string | undefined;
+  /** Set if the caller came through an admin socket. */
+  readonly files?: FileAccess | undefined;
 }
 
 /** A proxy that adds no header is still detected by the Host that it forwards. */
@@ -26,6 +30,9 @@ export function namesLoopback(request: FastifyRequest): boolean {
 }
 
 export function arrivalOf(request: FastifyRequest, config: Config): Arrival {
+  const files = fileAccessOf(request);
+  if (files !== undefined)
+    return { address: peerOf(request), isLocal: true, isSecure: false, subject: undefined, files };
   const isPeerLocal = isLoopbackAddress(peerOf(request));
   const hasTls = request.socket instanceof TLSSocket;
   const isLocal = isLocalCaller(peerOf(request), config) && namesLoopback(request);

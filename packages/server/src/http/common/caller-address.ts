@@ -4,13 +4,16 @@ import { isIP } from 'node:net';
 import type { FastifyRequest } from 'fastify';
 import type { Config } from '../../config/load.ts';
 import { isLocalCaller, isLoopbackAddress } from '../../util/addresses.ts';
+import { fileAccessOf } from './file-access.ts';
 
 const proxyHeaders = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip'];
 
 export const isProxied = ({ headers }: FastifyRequest): boolean =>
   proxyHeaders.some((name) => headers[name] !== undefined);
 
-export const peerOf = ({ socket }: FastifyRequest): string => (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
+/** A caller at an admin socket counts as one from 127.0.0.1. */
+export const peerOf = (request: FastifyRequest): string =>
+  fileAccessOf(request) === undefined ? (request.socket.remoteAddress ?? '').replace(/^::ffff:/, '') : '127.0.0.1';
 
 /** The last entry of a header that proxies append to: the nearest proxy wrote it. */
 export function lastEntryOf(header: string | string[] | undefined): string {
@@ -23,6 +26,7 @@ export function lastEntryOf(header: string | string[] | undefined): string {
  */
 export function callerAddressOf(request: FastifyRequest, config: Config): string {
   const peer = peerOf(request);
+  if (fileAccessOf(request) !== undefined) return peer;
   const last = lastEntryOf(request.headers['x-forwarded-for']);
   const isForwarded = config.useForwardedFor && isIP(last) !== 0;
   const address = isForwarded ? last : peer;

@@ -93,8 +93,9 @@ export function fakeStatus(argv: readonly string[] = [], changes: Partial<Server
     resetServerStats: () => calls.push('resetServerStats'),
     authorize: ({ scheme, credential, address }) => {
       calls.push(`authorize ${scheme} ${credential} ${address}`);
-      if (scheme === 'digest' && credential === 'super:secret') return 'granted';
-      return scheme === 'digest' && credential === 'reader:secret' ? 'denied' : 'unknown';
+      if (scheme === 'digest' && credential === 'super:secret')
+        return ['inspect', 'change', 'snapshot', 'logs', 'restore'];
+      return scheme === 'digest' && credential === 'reader:secret' ? [] : 'unknown';
     },
     load: { recent: () => [], growth: new Growth() },
     guesses: new LoginThrottle(),

@@ -74,6 +74,7 @@ function backupRefusal({ facts, host, caller }: Call, lastAt: number): ProblemEr
   if (!config.adminSnapshotEnabled) return forbidden('admin.snapshot.enabled is false');
   if (!config.serializeLastProcessedZxid) return forbidden('serializeLastProcessedZxid.enabled is false');
   if (!caller.can().read) return forbidden(`this caller may not read nodes; ${caller.schemeAdvice ?? 'log in first'}`);
+  if (!caller.oversees()) return forbidden(`this caller may not download a backup; ${caller.adminAdvice}`);
   const secrets = snapshotRefusal(host.engine.inspect(), caller.identities, config);
   if (secrets !== undefined) return forbidden(secrets);
   const { serving, reason } = facts.serving();

@@ -64,7 +64,7 @@ export class PastAccess extends LiveAccess {
     await this.loadLastAcls(this.top, span.after);
     // Such a caller could download the raw log, and no known ACL denies it.
     if (facts.config.adminSnapshotEnabled && this.evidence.openAfter < Infinity && span.after >= host.restoredAt)
-      this.lastResort = mayReadLogs(this.view, this.identities, caller.isLocal, facts.config) || undefined;
+      this.lastResort = mayReadLogs(this.identities, caller.files) || undefined;
     this.#neededTimeline = false;
     return work();
   }

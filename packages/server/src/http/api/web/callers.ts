@@ -25,7 +25,9 @@ const identitiesMax = 16;
 /** ZooKeeper's schemes in an Authorization header. A header with another scheme may be meant for a proxy. */
 const zooKeeperSchemes = /^(ip|x509|sasl|digest(?! +username="))( |$)/i;
 
-const superuserAdvice =
+const superuserAdvice = "that needs the superuser's login, console.token, or the level admin in console.users";
+
+const certificateAdvice =
   "with admin.certificates=clients, that needs the superuser's certificate, or the level admin in console.users";
 
 const loginAdvice = 'log in with POST /api/v1/login, or send the header Authorization';
@@ -39,9 +41,11 @@ export interface Caller extends Channel {
   can(): Capabilities;
   /** True for an administrator, even if `console.mode` forbids changes. */
   isAdministrator(): boolean;
+  /** True for an administrator, and for a caller that may take backups if it can read every node. */
+  oversees(): boolean;
   /** The caller's first recognized identity, as `scheme:id`. Undefined for a local caller without a login. */
   account(): string | undefined;
-  /** Advice on becoming an administrator, if the settings restrict that. */
+  /** Advice on becoming an administrator. */
   readonly adminAdvice?: string | undefined;
   /** Why the caller may neither read nor write, if it lacks the scheme that the server requires of all clients. */
   readonly schemeAdvice?: string | undefined;
@@ -199,7 +203,7 @@ export class Callers {
 
   #callerOf(channel: Channel, authenticated: readonly Identity[], login?: Login, isScript = false): Caller {
     const { facts, host } = this.#parts;
-    const { address, isLocal, isSecure, needsLink, subject } = channel;
+    const { address, isLocal, isSecure, needsLink, subject, files } = channel;
     const identities = [
       ...(address === '' ? [] : [{ scheme: 'ip', id: address }]),
       ...identitiesOf(subject, superSubjects(facts.config)),
@@ -207,24 +211,25 @@ export class Callers {
     ];
     const view = host.engine.inspect();
     const names = identities.map(({ scheme, id }) => ({ scheme, id: view.schemes.get(scheme)?.userName(id) ?? id }));
-    const applicant = { identities, isLocal, isScript };
+    const applicant = { identities, isLocal, files, isScript: isScript || files !== undefined };
     const can = (): Capabilities =>
       login === undefined || this.logins.isAlive(login)
         ? this.#policy.capabilitiesOf(host.engine.inspect(), applicant)
         : noCapabilities;
     const isAdministrator = (): boolean => can().inspect && this.#policy.trusts(host.engine.inspect(), applicant);
+    const oversees = (): boolean => can().inspect && this.#policy.oversees(host.engine.inspect(), applicant);
     const account = (): string | undefined =>
       identities
         .filter((one) => this.#policy.knows(host.engine.inspect(), one))
         .map(nameOf)
         .at(0);
-    const adminAdvice = adminAcceptsClients(facts.config) ? superuserAdvice : undefined;
+    const adminAdvice = adminAcceptsClients(facts.config) ? certificateAdvice : superuserAdvice;
     const admission = isAdmitted(view, identities)
       ? undefined
       : { schemes: [...view.options.requiredSchemes], logins: this.#loginSchemes(isLocal) };
     const advice = { adminAdvice, admission, schemeAdvice: admission && schemeAdviceOf(admission) };
-    const arrival = { address, isLocal, isSecure, needsLink, subject };
-    return { ...arrival, identities, names, login, can, isAdministrator, account, ...advice };
+    const arrival = { address, isLocal, isSecure, needsLink, subject, files };
+    return { ...arrival, identities, names, login, can, isAdministrator, oversees, account, ...advice };
   }
 
   /** The logins that this server can accept. A local caller may use any digest, which only the ACLs then judge. */

@@ -3,7 +3,8 @@
 import type { Capability } from '@corral/api';
 import type { EngineView, Identity } from '@corral/core';
 import { perms } from '@corral/protocol';
-import { isAdministrator, isAdmitted, isOpenToLocalCallers, isSuperuser } from '../../../status/authorization.ts';
+import type { FileAccess } from '../../../admin-client/admin-socket.ts';
+import { isAdmitted, isSuperuser, managesTree } from '../../../status/authorization.ts';
 import { adminAcceptsClients } from '../../../config/check-security.ts';
 import type { Config } from '../../../config/load.ts';
 import { consoleLevels, parseConsoleUsers } from '../../../config/settings-console.ts';
@@ -17,6 +18,7 @@ export const noCapabilities: Capabilities = { read: false, write: false, inspect
 export interface Applicant {
   readonly identities: readonly Identity[];
   readonly isLocal: boolean;
+  readonly files: FileAccess | undefined;
   /** True if the request has an Authorization header, as scripts send, instead of only a login cookie. */
   readonly isScript: boolean;
 }
@@ -30,7 +32,7 @@ const countsAsLocal = (view: EngineView, { identities, isLocal }: Applicant): bo
 export class Policy {
   readonly #mode: ConsoleLevel;
   readonly #users: ReadonlyMap<string, ConsoleLevel>;
-  /** False if only the settings name users and administrators, because applications can write the tree. */
+  /** False if only the settings name users, because applications have certificates too and can write the tree. */
   readonly #trustsTree: boolean;
 
   constructor(config: Config) {
@@ -65,22 +67,26 @@ export class Policy {
     const has = (level: ConsoleLevel): boolean => rank >= consoleLevels.indexOf(level);
     if (!has('read') || !(isLocal || identities.some((one) => this.knows(view, one)))) return noCapabilities;
     const read = isAdmitted(view, identities);
-    const isTrusted = this.trusts(view, applicant);
     return {
       read,
       write: read && has('write'),
-      inspect: isTrusted || (isLocal && !view.state.access.isEnabled),
-      administer: isTrusted && (has('write') || (isScript && !identities.some(isLink))),
+      inspect: this.oversees(view, applicant) || (isLocal && !view.state.access.isEnabled),
+      administer: this.trusts(view, applicant) && (has('write') || (isScript && !identities.some(isLink))),
     };
   }
 
-  /** A caller is an administrator if it has the console level `admin`, or may run the protected admin commands. */
+  /** True for an administrator. The link is a secret that the settings ask for, but a closed tree keeps its holder out. */
   trusts(view: EngineView, applicant: Applicant): boolean {
-    const { identities } = applicant;
-    const isLocal = countsAsLocal(view, applicant);
-    if (consoleLevels[this.#rankOf(identities)] === 'admin') return true;
-    if (this.#trustsTree) return isAdministrator(view, identities, isLocal);
-    return isSuperuser(identities) || (isLocal && isOpenToLocalCallers(view));
+    const { identities, files } = applicant;
+    if (consoleLevels[this.#rankOf(identities)] === 'admin' || isSuperuser(identities) || files === 'owner')
+      return true;
+    return identities.some(isLink) && isAdmitted(view, identities) && managesTree(view, [], { mayBeAnyone: true });
+  }
+
+  /** True for an administrator, the backup group, and those whom the tree names as its managers. */
+  oversees(view: EngineView, applicant: Applicant): boolean {
+    const { identities, files } = applicant;
+    return this.trusts(view, applicant) || files !== undefined || (this.#trustsTree && managesTree(view, identities));
   }
 
   /** Index in `consoleLevels` of the identities' highest level in `console.users`, or else of `console.mode`. */

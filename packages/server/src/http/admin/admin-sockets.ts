@@ -1,0 +1,144 @@
+// Serves the AdminServer's routes on local sockets too, for callers that can read the data files. A socket takes no room
+// on a full disk, and no copy of the directory holds anything that logs in.
+
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { lstat, mkdtemp } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { RequestListener, Server } from 'node:http';
+import { tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
+import { adminSocketNames } from '../../admin-client/admin-socket.ts';
+import type { FileAccess } from '../../admin-client/admin-socket.ts';
+import type { Config } from '../../config/load.ts';
+import { openSocketDir, readingGroupOf } from '../../platform/index.ts';
+import type { AdminSocketPlace } from '../../status/server-status.ts';
+import { NodeFiles, temporaryName } from '../../storage/node-files.ts';
+import { dataDirs } from '../../storage/restore.ts';
+import { within } from '../../util/timers.ts';
+import { noteFileAccess } from '../common/file-access.ts';
+import type { Warn } from './request-checks.ts';
+
+/** A disk that hangs must not keep an operator from moving the leadership away. */
+const renewMsMax = 1000;
+
+interface Options {
+  readonly config: Config;
+  /** The TCP port of the AdminServer. */
+  readonly port: number;
+  readonly serve: RequestListener;
+  readonly warn: Warn | undefined;
+}
+
+const inodeOf = (file: string): Promise<bigint | undefined> =>
+  lstat(file, { bigint: true }).then(
+    ({ ino }) => ino,
+    () => undefined,
+  );
+
+export class AdminSockets {
+  readonly #options: Options;
+  readonly #instance = randomUUID();
+  #servers: Server[] = [];
+  /** Where the sockets are. Undefined while there are none. */
+  #directory: string | undefined;
+  /** The result of `#describe` when they were made. */
+  #description = '';
+  #renewing: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Makes the sockets anew if they were deleted or replaced, or if another group may read the data. */
+  async locate(): Promise<AdminSocketPlace | undefined> {
+    this.#renewing ??= this.#renew().finally(() => (this.#renewing = undefined));
+    await within(renewMsMax, this.#renewing);
+    return this.#directory === undefined ? undefined : { directory: this.#directory, instance: this.#instance };
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#renewing;
+    for (const server of this.#servers) server.closeAllConnections();
+    this.#remove();
+  }
+
+  get #dataDir(): string {
+    return resolve(this.#options.config.dataDir);
+  }
+
+  async #describe(group: number | undefined): Promise<string> {
+    const files = Object.values(adminSocketNames).map((name) => join(this.#directory ?? '', name));
+    return [group, ...(await Promise.all(files.map(inodeOf)))].join();
+  }
+
+  async #renew(): Promise<void> {
+    const { config, warn } = this.#options;
+    const { snapDir, logDir } = dataDirs(config);
+    const group = await readingGroupOf([snapDir, logDir]);
+    const isIntact = this.#directory !== undefined && this.#description === (await this.#describe(group));
+    if (isIntact || this.#isClosed) return;
+    try {
+      this.#remove();
+      if (config.dataDirAutocreate) new NodeFiles().makeDir(this.#dataDir);
+      await this.#open(this.#dataDir, group);
+    } catch (error) {
+      // The volume may be read-only or out of inodes, and some cannot hold a socket at all.
+      this.#remove();
+      warn?.({ reason: (error as Error).message }, 'the admin socket cannot be in dataDir, so no backup group counts');
+      await mkdtemp(join(tmpdir(), 'corral-admin-'))
+        .then((directory) => this.#open(directory, undefined))
+        .catch(() => this.#remove());
+    }
+    this.#description = await this.#describe(group);
+  }
+
+  async #open(directory: string, group: number | undefined): Promise<void> {
+    this.#directory = directory;
+    const dir = openSocketDir(directory);
+    if (dir === undefined) throw new Error(`the path ${directory} is too long for a socket`);
+    try {
+      // A killed server has left its own.
+      for (const name of Object.values(adminSocketNames)) rmSync(join(directory, name), { force: true });
+      for (const access of group === undefined ? (['owner'] as const) : (['owner', 'group'] as const)) {
+        const name = adminSocketNames[access];
+        const temporary = basename(temporaryName('admin'));
+        await dir.listenPrivately(this.#newServer(access), name, temporary, access === 'group' ? group : undefined);
+      }
+    } finally {
+      dir.close();
+    }
+  }
+
+  #newServer(access: FileAccess): Server {
+    const { port, serve } = this.#options;
+    const server = createServer((request, response) => {
+      // The CLI learns the directory from a port. A stranger there must not direct it to the socket of another server.
+      const meant = /:(\d+)$/.exec(request.headers.host ?? '')?.[1];
+      if (meant !== undefined && Number(meant) !== port)
+        return void response.writeHead(421).end(`this socket belongs to the admin port ${port}\n`);
+      noteFileAccess(request.socket, access);
+      serve(request, response);
+    });
+    server.on('error', () => undefined).unref();
+    this.#servers.push(server);
+    return server;
+  }
+
+  /** Requests that are being served go on. */
+  #remove(): void {
+    const directory = this.#directory;
+    for (const server of this.#servers) server.close();
+    [this.#servers, this.#directory] = [[], undefined];
+    if (directory === undefined) return;
+    const own = Object.values(adminSocketNames).map((name) => join(directory, name));
+    try {
+      if (directory === this.#dataDir) for (const file of own) rmSync(file, { force: true });
+      else rmSync(directory, { recursive: true, force: true });
+    } catch {
+      // A socket that nobody listens on admits nobody.
+    }
+  }
+}
