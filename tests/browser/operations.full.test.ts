@@ -1,5 +1,6 @@
 // The pages for operators against an ensemble of three processes: Overview, Watches, Live log, Storage, Cluster and Access.
 
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
@@ -15,6 +16,7 @@ const settings = {
   'audit.enable': true,
   'audit.file': 'audit.log',
   reconfigEnabled: true,
+  'console.users': `admin digest:ops:${createHash('sha1').update('ops:test').digest('base64')}`,
   // Of super:test.
   'DigestAuthenticationProvider.superDigest': 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=',
 };
@@ -110,6 +112,7 @@ test('a follower finds a client of the leader by name, with its address and watc
 
 test('the files are verified, and a backup is downloaded', async () => {
   const tab = await open('storage', { at: leader });
+  await tab.logIn('ops', 'test');
   await tab.page.locator('.heat').waitFor();
   await tab.button('Verify those shown').click();
   await tab.sees(/\d+ transactions, checksums valid/);
@@ -184,6 +187,7 @@ test('a change of the members is previewed, and applied only for the super user'
   const [follower, doomed] = ensemble.others(leader);
   const tab = await open('cluster', { at: leader });
   const { page } = tab;
+  await tab.logIn('ops', 'test');
   await page.getByLabel(`server ${doomed.sid}`, { exact: true }).check();
   await tab.button('Preview').click();
   await tab.sees('A quorum is 2 of 3 voters; 1 may fail');
@@ -196,10 +200,8 @@ test('a change of the members is previewed, and applied only for the super user'
   await tab.button('Apply').click();
   await tab.sees('this needs write permission on /zookeeper/config', 'dialog');
   await tab.button('Cancel').click();
-  await tab.button('Log in').click();
-  await page.getByLabel('User', { exact: true }).fill('super');
-  await page.getByLabel('Password', { exact: true }).fill('test');
-  await page.keyboard.press('Enter');
+  await tab.button('Log out').click();
+  await tab.logIn('super', 'test');
   await tab.button('Apply…').click();
   // Another page can change the address of a tab that it has opened.
   await tab.visit(`cluster?leaving=${follower.sid}`);

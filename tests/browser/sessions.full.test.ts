@@ -36,7 +36,11 @@ async function silentSession(address: string): Promise<string> {
 let silent: string;
 
 beforeAll(async () => {
-  const { server } = await shared({ maxSessionTimeout: 120_000 });
+  const { server } = await shared({
+    maxSessionTimeout: 120_000,
+    // Of super:test.
+    'DigestAuthenticationProvider.superDigest': 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=',
+  });
   silent = await silentSession(server.connectString);
   for (let count = 0; count < 3; count++) await (await connect(server.connectString)).close();
 });
@@ -53,6 +57,8 @@ test('a session is found by a hostile identity, and ended', async ({ server, zk 
   await tab.hasRows(1);
   await tab.page.getByRole('link', { name: id }).click();
   await tab.sees('The session is alive.');
+  expect(await tab.button('End session').count()).toEqual(0);
+  await tab.logIn('super', 'test');
   await tab.button('End session').click();
   await tab.page.getByRole('dialog').getByRole('button', { name: 'End session' }).click();
   await tab.sees('An operator ended the session.');
@@ -80,6 +86,7 @@ test('the autopsy blames a silent client, in both languages', async () => {
 
 test('a hot setting is checked, changed, and shown as changed', async () => {
   const tab = await open('settings');
+  await tab.logIn('super', 'test');
   tab.expect(/status of 400/);
   await tab.button('Change snapCount').click();
   const value = tab.page.getByRole('dialog').getByRole('textbox');

@@ -36,6 +36,8 @@ async function ask(server: Server, path: string, body?: object): Promise<Record<
   return (await answer.json()) as Record<string, unknown>;
 }
 
+const token = 'a-token-for-the-fuzzer';
+
 async function fuzz(server: Server, group: readonly Route[]): Promise<void> {
   const flags = {
     url: originOf(server),
@@ -50,6 +52,7 @@ async function fuzz(server: Server, group: readonly Route[]): Promise<void> {
     'suppress-health-check': 'all',
     'request-timeout': '120',
     warnings: 'off',
+    ...(group === groups['changes of the server'] && { header: `Authorization: Bearer ${token}` }),
   };
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   // Schemathesis reads this file from its directory. Node's HTTP parser answers 431, which is a refusal too.
@@ -63,7 +66,9 @@ async function fuzz(server: Server, group: readonly Route[]): Promise<void> {
 
 test.each(Object.entries(groups).slice(0, isFull ? undefined : 1))('%s', async (_, group) => {
   // Without skipACL, the first random ACL on the root would reject every later request.
-  const server = await startServer({ settings: { 'console.mode': 'write', skipACL: 'yes', forceSync: 'no' } });
+  const server = await startServer({
+    settings: { 'console.mode': 'write', 'console.token': token, skipACL: 'yes', forceSync: 'no' },
+  });
   // The examples of the document name these nodes.
   for (const path of ['/app', '/app/config']) await ask(server, `/node?path=${path}`, { data: 'text' });
   const zxid = async () => Number((await ask(server, '/tree?path=/')).zxid);
