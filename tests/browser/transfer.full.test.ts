@@ -85,6 +85,26 @@ test('a selection is copied, moved and deleted, each after its plan', async ({ z
   expect(await names('/Move')).toEqual([]);
 });
 
+test('a protected value replaces an open one only after a choice', async ({ zk }) => {
+  const acl = [{ scheme: 'ip', id: '127.0.0.1', perms: 31 }];
+  await zk.create('/prod/pw', 'the-secret', { acl, parents: 'persistent', parentsAcl: 'open' });
+  await zk.create('/stage/pw', 'placeholder', { parents: 'persistent' });
+  const tab = await open('tree?path=/prod');
+  await tab.button('Copy').click();
+  await dialog(tab).getByLabel('New path').fill('/stage');
+  await dialog(tab).getByLabel('If a node exists').selectOption('overwrite');
+  tab.expect(/status of 409/);
+  await press(tab, 'Show the plan');
+  await tab.sees('another ACL at /stage/pw');
+  expect(await dialog(tab).getByRole('button', { name: 'Copy', exact: true }).isDisabled()).toBe(true);
+  await tab.accessible();
+  await tab.screenshot('transfer-readers');
+  await dialog(tab).getByLabel('Protected values').selectOption('replaceAcls');
+  await tab.sees('ip:127.0.0.1', 'dialog ol');
+  await finish(tab, 'Copy');
+  expect([await zk.getText('/stage/pw'), (await zk.getAcl('/stage/pw')).acl]).toEqual(['the-secret', acl]);
+});
+
 test('a subtree that keeps changing can be deleted without a plan', async ({ zk }) => {
   await zk.create('/busy/counter', '', { parents: 'persistent' });
   const tab = await open('tree?path=/busy');

@@ -56,7 +56,10 @@ export const problem = z
     zkCode: z.int().optional().describe("ZooKeeper's number of the error, such as -101"),
     path: z.string().optional(),
     index: count.optional().describe('The operation of a multi that failed'),
-    option: z.enum(['largeCounters']).optional().describe('An option of the request that would avoid this failure'),
+    option: z
+      .enum(['largeCounters', 'replaceAcls', 'allowOtherReaders'])
+      .optional()
+      .describe('An option of the request that would avoid this failure'),
     current: node.optional().describe('With BadVersion: the current node, if the caller may read it'),
     currentAcl: nodeAcl.optional().describe('With BadVersion on an ACL: the current ACL, if the caller may read it'),
   })

@@ -44,6 +44,8 @@ export {
 } from './paths/paths.ts';
 export { charsets, decodedName, displayLimits, nameContains, shortName, textIn } from './admin/display.ts';
 export type { Charset } from './admin/display.ts';
+export { askForDetails, asksForDetails, readDetails, writeDetails } from './client/node-details.ts';
+export type { NodeDetails } from './client/node-details.ts';
 export { readExpectedCzxid, writeExpectedCzxid } from './client/expected-czxid.ts';
 export { readMultiGuards, writeMultiGuards } from './client/multi-guards.ts';
 export type { MultiGuard } from './client/multi-guards.ts';

@@ -92,7 +92,8 @@ test('the commands follow the size of a subtree, not its age', async () => {
     expect(await run(line, 1)).toMatch(/jobs.*the limit is 1000 numbers.*--no-counters/);
     await run(`${line} --no-counters`);
   }
-  expect(await run('sync /cli /cli-2')).toContain('is left out');
+  expect(await run('sync /cli /cli-2', 1)).toContain('--large-counters skip');
+  expect(await run('sync /cli /cli-2 --large-counters skip')).toContain('is left out');
   expect(await run('sync /cli/lock /cli-4 --dry-run --large-counters advance')).toContain('6000002 operations');
   expect(await run('mv -r /cli /cli-5', 1)).toContain('the limit is 100000 numbers');
   await run('acl set -R /cli-1 open');
@@ -181,7 +182,8 @@ test('at scale: walks write nothing', async () => {
 });
 
 test('at scale: a copy of many parents with mixed ACLs', async () => {
-  expect(await run('cp -r /tables /tables-copy')).toContain('is left out');
+  expect(await run('cp -r /tables /tables-copy', 1)).toContain('--large-counters skip');
+  expect(await run('cp -r /tables /tables-copy --large-counters skip')).toContain('is left out');
 });
 
 test('at scale: the widest parent is deleted and restored', async () => {

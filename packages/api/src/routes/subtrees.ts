@@ -14,6 +14,11 @@ export const exportedNode = z
     data: z.string().nullable().default(''),
     encoding: encoding.default('utf8'),
     acl: z.array(aclEntry).min(1).optional(),
+    audience: z
+      .string()
+      .max(64)
+      .optional()
+      .describe('Stands for the readers that the access rules admit, unless they admit all'),
     ctime: z.string().optional(),
     sequence: z.int32().min(0).optional().describe('The number that the next sequential child gets'),
   })
@@ -39,11 +44,16 @@ const destination = {
   ),
   ...kept,
   largeCounters,
+  allowOtherReaders: z
+    .boolean()
+    .optional()
+    .describe('True writes a value that not everyone may read even under another ACL or other access rules'),
 };
 const existing = z
   .enum(['fail', 'skip', 'overwrite'])
   .default('fail')
-  .describe('The action for a node that exists with other data. Its ACL always stays');
+  .describe('The action for a node that exists with other data');
+const replaceAcls = z.boolean().optional().describe('True gives existing nodes the ACLs of their source');
 
 const change = z.discriminatedUnion('action', [
   z.strictObject({
@@ -51,8 +61,9 @@ const change = z.discriminatedUnion('action', [
     nodes: z.string().describe('One ExportedNode per line, as in an ndjson export after its first line'),
     ...destination,
     existing,
+    replaceAcls,
   }),
-  z.strictObject({ action: z.literal('copy'), ...selection, ...destination, existing }),
+  z.strictObject({ action: z.literal('copy'), ...selection, ...destination, existing, replaceAcls }),
   z.strictObject({ action: z.literal('move'), ...selection, ...destination }),
   z.strictObject({ action: z.literal('delete'), ...selection }),
 ]);

@@ -23,8 +23,6 @@ export function isSameAcl(a: readonly Acl[], b: readonly Acl[]): boolean | null 
   return keyOf(a.map(masked)) === keyOf(b.map(masked)) ? null : false;
 }
 
-export const noAclHelp = 'do not copy ACLs; the copies will be open to all clients';
-
 /**
  * Returns the nodes with ACLs that are safe to write: their own, or the open ACL for `acl: false`. Throws CodedError,
  * listing the nodes, if an ACL is masked.
@@ -32,9 +30,9 @@ export const noAclHelp = 'do not copy ACLs; the copies will be open to all clien
 export function writable<N extends CopiedNode>(
   nodes: readonly N[],
   top: string,
-  { acl }: { acl: boolean },
+  { acl = true }: { readonly acl?: boolean | undefined },
 ): readonly N[] {
-  if (!acl) return nodes.map((node) => ({ ...node, acl: openAcl }));
+  if (!acl) return nodes.map((node) => ({ ...node, acl: openAcl, audience: undefined }));
   const hidden = nodes.filter((node) => hasMask(node.acl)).map(({ path }) => absolutePath(top, path));
   if (hidden.length === 0) return nodes;
   const more = hidden.length > shownMax ? `\n  and ${hidden.length - shownMax} more` : '';

@@ -3,15 +3,20 @@
 import type { Acl, CallOptions, Client, Data, Stat } from '@corral/client';
 import { absolutePath, below } from '@corral/protocol';
 import { checkDataBytes, checkNodeCount } from './capacity.ts';
+import { describeNode, hasSameAcl } from './node-details.ts';
+import type { Described } from './node-details.ts';
 import { isEphemeral } from './node-kind.ts';
 import { ifExists, inWindows, joined, walk } from './walk.ts';
 
 export interface CopiedNode {
   /** Relative to the subtree root: '' for the root, `/a/b` for a descendant. */
   readonly path: string;
-  /** Always 'persistent' if read from a server, which does not reveal the other types. */
   readonly type: 'persistent' | 'container' | 'ttl';
-  readonly ttl?: number;
+  readonly ttl?: number | undefined;
+  /** True if the node may be a container or TTL node, although `type` says persistent. */
+  readonly hidesKind?: boolean;
+  /** See `NodeDetails`. */
+  readonly audience?: string | undefined;
   /** Null for a node without data. */
   readonly data: Uint8Array | null;
   readonly acl: readonly Acl[];
@@ -70,20 +75,38 @@ export async function readNodes(
   }
   let count = 0;
   const read = async ({ path }: { path: string }): Promise<CopiedNode | null> => {
-    const [data, acl] = await Promise.all([ifExists(client.get(path, call)), ifExists(client.getAcl(path, call))]);
+    const node = await readNode(client, path, call);
     onProgress?.(++count);
-    return data === null || acl === null ? null : copied(below(top, path), data, acl.acl);
+    return node && copied(below(top, path), ...node);
   };
   const nodes = await inWindows(found, read, ({ bytes }) => bytes);
   return { nodes: nodes.filter((node) => node !== null), skipped };
 }
 
 /** A node's sequence counter, which counts the creates of children. The cversion in a Stat counts deletes too. */
-export const sequenceOf = ({ cversion, numChildren }: Stat): number => (cversion + numChildren) >>> 1;
+export const sequenceOf = ({ cversion, numChildren }: Pick<Stat, 'cversion' | 'numChildren'>): number =>
+  (cversion + numChildren) >>> 1;
 
-function copied(path: string, read: Data, acl: readonly Acl[]): CopiedNode {
-  const { data, hasData, stat } = read;
-  return { path, type: 'persistent', data: hasData ? data : null, acl, ctime: stat.ctime, sequence: sequenceOf(stat) };
+async function readNode(client: Client, path: string, call: CallOptions): Promise<[Data, Described] | null> {
+  for (;;) {
+    const [data, about] = await Promise.all([ifExists(client.get(path, call)), describeNode(client, path, call)]);
+    if (data === null || about === null || about.details?.kind === 'missing') return null;
+    if (hasSameAcl(data.stat, about.stat)) return [data, about];
+  }
+}
+
+function copied(path: string, { data, hasData, stat }: Data, { acl, details }: Described): CopiedNode {
+  return {
+    path,
+    type: details?.kind === 'container' || details?.kind === 'ttl' ? details.kind : 'persistent',
+    ...(details?.kind === 'ttl' && { ttl: details.ttlMs }),
+    hidesKind: details === undefined,
+    data: hasData ? data : null,
+    acl: acl.map(({ perms, id }) => ({ perms, scheme: id.scheme ?? '', id: id.id ?? '' })),
+    audience: details?.audience,
+    ctime: stat.ctime,
+    sequence: sequenceOf(stat),
+  };
 }
 
 /** Creates the missing ancestors of a path as persistent nodes. */

@@ -1,7 +1,7 @@
 // The goals of import, sync, cp and mv, for the writer of subtrees.
 
 import { parentPath } from '@corral/protocol';
-import { goalOfCopy, planOf, readLive, sparingRoot } from '@corral/server/history';
+import { OtherReadersError, goalOfCopy, planOf, readLive, sparingRoot } from '@corral/server/history';
 import type { CopyOptions, Goal, LiveNodes, Plan, Step } from '@corral/server/history';
 import type { Task } from '../connection/with-client.ts';
 import { UsageError } from '../lib/exit-codes.ts';
@@ -13,16 +13,27 @@ import { throwAsConflict } from './write-plan.ts';
 
 type Copy = CopyOptions & { readonly nodes: readonly CopiedNode[] };
 
-export function copyGoal(copy: Copy): Promise<Goal> {
-  const nodes = copy.nodes.map(({ path, type, ttl = 0, data, acl, sequence }) => ({
+export function copyGoal(task: Task, copy: Copy): Promise<Goal> {
+  const nodes = copy.nodes.map(({ path, type, ttl = 0, hidesKind = false, data, acl, audience, sequence }) => ({
     path,
     kind: type,
     ttlMs: ttl,
+    hidesKind,
     data,
     acl: wireAcl(acl),
+    audience,
     sequence,
   }));
-  return goalOfCopy(nodes, copy);
+  return goalOfCopy(liveTree(task), nodes, copy);
+}
+
+/** Like `throwAsConflict`, and names the options that decide who may read the copies. */
+export function throwWithChoices(error: unknown): never {
+  if (error instanceof OtherReadersError) {
+    if (error.isOnlyAcls) error.message += '\n--acl gives existing nodes the ACLs of their source';
+    error.message += '\n--allow-other-readers writes the values for whoever may read at the destination';
+  }
+  return throwAsConflict(error);
 }
 
 /** Fails if a node would replace an ephemeral node, or be deleted while it has an ephemeral child. */
@@ -42,13 +53,13 @@ export async function planCopy(
   copy: Copy,
   from: string = copy.to,
 ): Promise<{ plan: Plan; changes: Step[] }> {
-  const goal = sparingRoot(await copyGoal(copy));
+  const goal = sparingRoot(await copyGoal(task, copy));
   const live = await readLive(liveTree(task), goal);
   refuseEphemerals(goal, live);
   const needsAcl = ({ path }: CopiedNode): boolean =>
     absolutePath(copy.to, path) !== '/' && (copy.existing.only === undefined || !live.has(absolutePath(copy.to, path)));
   writable(copy.nodes.filter(needsAcl), from, { acl: true });
-  const plan = await planOf(goal, live).catch(throwAsConflict);
+  const plan = await planOf(goal, live).catch(throwWithChoices);
   const listed = new Set(copy.nodes.map(({ path }) => absolutePath(copy.to, path)));
   const isChange = ({ op, path }: Step): boolean =>
     op === 'delete' || (op !== 'advanceSequence' && path !== '/' && listed.has(path));

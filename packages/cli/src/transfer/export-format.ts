@@ -10,12 +10,13 @@ import { aclFromJson, aclJson } from '../nodes/acl-text.ts';
 import { checkNodeCount, exportBytesMax, exportTooLong } from '../nodes/capacity.ts';
 import type { CopiedNode } from '../nodes/subtree.ts';
 
-const nodeJson = ({ path, type, ttl, data, acl, ctime, sequence }: CopiedNode): NodeJson => ({
+const nodeJson = ({ path, type, ttl, data, acl, audience, ctime, sequence }: CopiedNode): NodeJson => ({
   path,
   type,
   ...(ttl === undefined ? {} : { ttl }),
   ...dataJson({ data: data ?? new Uint8Array(0), hasData: data !== null }),
   acl: aclJson(acl),
+  ...(audience !== undefined && { audience }),
   ctime: ctime.toISOString(),
   sequence,
 });
@@ -69,6 +70,7 @@ function nodeOf(node: NodeJson): CopiedNode {
     ...(ttl === undefined ? {} : { ttl }),
     data: data === null ? null : Buffer.from(data, encoding),
     acl: aclFromJson(acl ?? [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }]),
+    ...(node.audience !== undefined && { audience: node.audience }),
     ctime: new Date(ctime ?? 0),
     ...(node.sequence !== undefined && { sequence: node.sequence }),
   };

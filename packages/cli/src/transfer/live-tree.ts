@@ -1,33 +1,25 @@
 // Gives the writer of subtrees access to an ensemble through a client.
 
 import { ZkError } from '@corral/client';
-import type { Acl, CallOptions, Client, Stat } from '@corral/client';
+import type { Acl, Client } from '@corral/client';
 import { errorCodes, isOpenAcl, openAcl, systemPaths } from '@corral/protocol';
-import type { OpName } from '@corral/protocol';
+import type { OpName, Stat } from '@corral/protocol';
 import { unreadable } from '@corral/server/history';
 import type { ErrorCode, LiveTree, NodeState } from '@corral/server/history';
 import type { Task } from '../connection/with-client.ts';
 import { hasCode } from '../lib/exit-codes.ts';
 import { checkNodeCount } from '../nodes/capacity.ts';
+import { describeNode, hasSameAcl, sendRecord } from '../nodes/node-details.ts';
+import type { Described } from '../nodes/node-details.ts';
 import { probeSize } from '../nodes/request-size.ts';
 import { sequenceOf } from '../nodes/subtree.ts';
 import { ifAllowed, ifExists, inWindows, joined } from '../nodes/walk.ts';
 import { errorOfSetAcl } from '../nodes/write.ts';
 import { unthrottled } from './throttle.ts';
 
-/** An internal method of Multi, which the client's declarations omit. */
-interface EncodedSender {
-  sendEncoded(
-    op: OpName,
-    path: string,
-    body: Uint8Array,
-    call: CallOptions,
-  ): Promise<{ body: Uint8Array; zxid: number }>;
-}
-
-/** Sends a request whose record is encoded, with full paths. It is not repeated after a connection loss. */
+/** Sends a request whose record is encoded, with full paths. A write is not repeated after a connection loss. */
 export const sendEncoded = (task: Task, op: OpName, path: string, body: Uint8Array) =>
-  unthrottled(task, () => (task.client.multi() as unknown as EncodedSender).sendEncoded(op, path, body, task.call));
+  unthrottled(task, () => sendRecord(task.client, op, path, body, task.call));
 
 /** Every server accepts a request of this size. */
 const smallBytes = 3000;
@@ -37,11 +29,6 @@ export function liveTree(task: Task): LiveTree {
   const { client, call } = task;
   /** Nodes found since the last sync, with which every walk begins. */
   let listed = 0;
-  const lookUp = (path: string): Promise<Found | undefined> =>
-    orAbsent(task, async () => {
-      const { acl, stat } = await client.getAcl(path, call);
-      return stateOf(stat, null, wireAcl(acl), stat.aversion);
-    });
   const send: LiveTree['send'] = (op, path, body) => sendEncoded(task, op, path, body).catch(codeOf);
   if (!sizeProbes.has(client)) sizeProbes.set(client, sizeProbe(task));
   return {
@@ -51,14 +38,14 @@ export function liveTree(task: Task): LiveTree {
       return unthrottled(task, () => client.sync('/', call));
     },
     async read(paths) {
-      const found = await inWindows(paths, lookUp);
+      const found = await inWindows(paths, (path) => lookUp(task, path));
       return inWindows(
         paths.keys(),
         (at) => withData(task, paths[at], found[at]),
         (at) => found[at]?.dataLength ?? 0,
       );
     },
-    stat: (paths) => inWindows(paths, lookUp),
+    stat: (paths) => inWindows(paths, (path) => lookUp(task, path)),
     async children(paths) {
       const lists = await inWindows(paths, (path) => unthrottled(task, () => ifExists(client.children(path, call))));
       const children = lists.flatMap((list, at) => list?.children.map((name) => joined(paths[at], name)) ?? []);
@@ -70,7 +57,11 @@ export function liveTree(task: Task): LiveTree {
     accepts: sizeProbes.get(client)!,
     identities: () => identities(task),
     withKey: ({ credential }) => client.addAuth('digest', credential).then(() => ({ send })),
-    hidesTypes: true,
+    audiences: (paths) =>
+      inWindows(paths, async (path) => {
+        const found = await unthrottled(task, () => ifAllowed(describeNode(client, path, call)));
+        return found?.details?.audience;
+      }),
     error: (code, op, path, message, option) =>
       Object.assign(new ZkError(code, { op, path, ...(message !== undefined && { message }) }), option && { option }),
   };
@@ -84,23 +75,41 @@ export function wireAcl(acl: readonly Acl[]): NodeState['acl'] {
   return isOpenAcl(entries) ? openAcl : entries;
 }
 
+type About = Pick<NodeState, 'acl' | 'kind' | 'ttlMs' | 'audience'> & { readonly hidesKind?: boolean };
+type Counts = Pick<Stat, 'dataLength' | 'version' | 'aversion' | 'czxid' | 'mzxid' | 'cversion' | 'numChildren'>;
+
 /** Lists every field, because objects from a spread take much more memory. */
-const stateOf = (stat: Stat, data: Uint8Array | null, acl: NodeState['acl'], aversion: number): Found => ({
+const stateOf = (about: About, stat: Counts, mtime: number, data: Uint8Array | null): Found => ({
   data,
   dataLength: stat.dataLength,
-  acl,
-  kind: stat.ephemeral ? 'ephemeral' : 'persistent',
-  ttlMs: 0,
+  acl: about.acl,
+  audience: about.audience,
+  kind: about.kind,
+  hidesKind: about.hidesKind === true,
+  ttlMs: about.ttlMs,
   version: stat.version,
-  aversion,
+  aversion: stat.aversion,
   czxid: Number(stat.czxid),
   mzxid: Number(stat.mzxid),
-  mtime: stat.mtimeMs,
+  mtime,
   children: stat.numChildren,
   sequence: sequenceOf(stat),
 });
 
-async function orAbsent(task: Task, read: () => Promise<Found>): Promise<Found | undefined> {
+function foundOf({ acl, stat, details }: Described): Found | undefined {
+  const { kind = stat.ephemeralOwner === 0n ? 'persistent' : 'ephemeral', ttlMs = 0, audience } = details ?? {};
+  if (kind === 'missing') return undefined;
+  const about = { acl: isOpenAcl(acl) ? openAcl : acl, kind, ttlMs, audience, hidesKind: details === undefined };
+  return stateOf(about, stat, stat.mtime, null);
+}
+
+const lookUp = (task: Task, path: string): Promise<Found | undefined> =>
+  orAbsent(task, async () => {
+    const described = await describeNode(task.client, path, task.call);
+    return described === null ? undefined : foundOf(described);
+  });
+
+async function orAbsent(task: Task, read: () => Promise<Found | undefined>): Promise<Found | undefined> {
   try {
     return await unthrottled(task, read);
   } catch (error) {
@@ -114,8 +123,8 @@ async function withData(task: Task, path: string, found: Found | undefined): Pro
   if (found === undefined || found === unreadable) return found;
   return await orAbsent(task, async () => {
     const { data, hasData, stat } = await task.client.get(path, task.call);
-    // Keep the ACL with the version at which it was read.
-    return stateOf(stat, hasData ? data : null, found.acl, found.aversion);
+    if (!hasSameAcl(stat, found)) return withData(task, path, await lookUp(task, path));
+    return stateOf(found, stat, stat.mtimeMs, hasData ? data : null);
   });
 }
 

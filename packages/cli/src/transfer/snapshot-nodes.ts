@@ -1,7 +1,7 @@
 // Reads the nodes of a snapshot file for diff, sync and export. Unlike a server, a snapshot reveals container and TTL
 // nodes.
 
-import { accessPath } from '@corral/core';
+import { AccessRules, accessPath } from '@corral/core';
 import type { SnapshotNode } from '@corral/core';
 import { decodeText, perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
@@ -41,21 +41,29 @@ export function readSnapshotNodes(file: string): Copied {
   const acls = new Map<number, readonly Acl[]>();
   const nodes: CopiedNode[] = [];
   const skipped: string[] = [];
-  let hasRules = false;
+  const stored: (Uint8Array | null)[] = [];
   const facts = inspectSnapshot(new NodeFiles(), file, {
     session: () => undefined,
     acl: (id, acl) => void acls.set(id, acl),
     node: (node) => {
       const path = pathOf(node);
       const lifetime = lifetimeOf(node);
-      hasRules ||= path === accessPath;
+      if (path === accessPath) stored.push(dataOf(node));
       if (lifetime.type === 'ephemeral') skipped.push(path);
       else if (!isSystemPath(path)) nodes.push(copied(path, node, lifetime, aclOf(node, acls) ?? []));
     },
   });
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
-  return { nodes: nodes.sort((a, b) => (a.path < b.path ? -1 : 1)), skipped, hasRules };
+  nodes.sort((a, b) => (a.path < b.path ? -1 : 1));
+  if (stored.length === 0) return { nodes, skipped };
+  const rules = AccessRules.from(stored[0], 'stored');
+  const ruled = nodes.map((node) => ({ ...node, audience: rules?.audienceOf(node.path || '/') }));
+  return { nodes: ruled, skipped, hasRules: true };
 }
+
+/** Copies, because the reader reuses its buffer. */
+const dataOf = ({ dataBytes, dataStart, dataLength }: SnapshotNode): Uint8Array | null =>
+  dataLength < 0 ? null : dataBytes.slice(dataStart, dataStart + dataLength);
 
 function copied(
   path: string,
@@ -63,12 +71,11 @@ function copied(
   lifetime: Exclude<Lifetime, { type: 'ephemeral' }>,
   acl: readonly Acl[],
 ): CopiedNode {
-  const { dataBytes, dataStart, dataLength, ctime, cversion } = node;
+  const { ctime, cversion } = node;
   return {
     path: path === '/' ? '' : path,
     ...lifetime,
-    // Copy, because the reader reuses its buffer.
-    data: dataLength < 0 ? null : dataBytes.slice(dataStart, dataStart + dataLength),
+    data: dataOf(node),
     acl: acl.map(({ perms: bits, id: { scheme, id } }) => ({ scheme: scheme ?? '', id: id ?? '', perms: bits })),
     ctime: new Date(ctime),
     sequence: Math.max(0, cversion),

@@ -5,7 +5,7 @@ import { ZkError } from '@corral/client';
 import { accessPath } from '@corral/core';
 import type { Context } from '../lib/context.ts';
 import { below, isWithin, readNodes } from '../nodes/subtree.ts';
-import type { Copied } from '../nodes/subtree.ts';
+import type { Copied, CopiedNode } from '../nodes/subtree.ts';
 import { warn } from '../lib/user-input.ts';
 import { withClient } from '../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../connection/with-client.ts';
@@ -66,16 +66,22 @@ async function isLocalFile(path: string): Promise<boolean> {
 
 const fileAdvice = (path: string): string => `to read the local file, write file:${path}`;
 
-/** Reads all nodes; a missing subtree is empty. With `complete`, a possibly truncated file is an error. */
+/**
+ * Reads all nodes; a missing subtree is empty. With `complete`, a possibly truncated file is an error. With `latest`, a
+ * server that lags behind its leader first catches up.
+ */
 export async function readTreeSource(
   location: TreeSource,
   globals: GlobalOptions,
   context: Context,
-  { complete = false } = {},
+  { complete = false, latest = false } = {},
 ): Promise<Copied> {
   if (location.kind === 'file') return part(await readExport(location.file, context, complete), location.top);
   const { path } = location;
-  const found = await atTree(location, globals, 'one command', (task) => readTree(task, path, context));
+  const found = await atTree(location, globals, 'one command', async (task) => {
+    if (latest) await task.client.sync('/', task.call);
+    return readTree(task, path, context);
+  });
   if (isMissing(location, found) && (await isLocalFile(path)))
     warn(context, `there is no node ${path}; ${fileAdvice(path)}`);
   return found;
@@ -122,13 +128,20 @@ async function hasRules({ client, call }: Task): Promise<boolean> {
   }
 }
 
+/** A mirror of such a node would expire while its source lives, and another ensemble may not support the type. */
+function asPersistent(node: CopiedNode): CopiedNode {
+  if (node.type === 'persistent') return node;
+  return { ...node, type: 'persistent', ttl: undefined, hidesKind: true };
+}
+
 export async function readTree(task: Task, path: string, context: Context, denied?: Set<string>): Promise<Copied> {
   const { client, call } = task;
   if ((await client.exists(path, call)) === null) return { nodes: [], skipped: [] };
   if (await hasRules(task)) context.stderr.write(rulesWarning);
   const shown = progress(context, 'nodes read');
   try {
-    return await readNodes(client, path, call, { onProgress: shown.count, denied });
+    const found = await readNodes(client, path, call, { onProgress: shown.count, denied });
+    return { ...found, nodes: found.nodes.map(asPersistent) };
   } finally {
     shown.end();
   }

@@ -135,7 +135,7 @@ export const encodedCall = (op: OpName, path: string, body: Uint8Array): CallSpe
     body: new Uint8Array(bytes.subarray(at, at + remaining)),
     zxid: Number(zxid),
   }),
-  repeatable: false,
+  repeatable: op === 'getACL',
   watcher: null,
 });
 

@@ -6,6 +6,7 @@ export const t = strings({
   childrenOf: [(count: string) => `${count} selected in `, (count: string) => `${count} 个子节点，位于 `],
   acl: ['Keep ACLs', '保留 ACL'],
   aclOff: ['(the new nodes will be open to all clients)', '（新节点将对所有客户端开放）'],
+  otherReaders: ['Protected values that would get other readers', '读者会改变的受保护数据'],
   counters: ['Keep sequence counters', '保留序号计数器'],
   countersOff: ['(used numbers may be issued again)', '（用过的序号可能再次分配）'],
   inFile: [(count: string) => `Nodes in the file: ${count}`, (count: string) => `文件中有 ${count} 个节点`],
@@ -35,8 +36,8 @@ export const t = strings({
     (count: string) => `其中有 ${count} 个临时节点。正在运行的客户端会失去这些锁或注册信息。`,
   ],
   lostKinds: [
-    'The copy of a container or TTL node is persistent, so it is never deleted automatically. ZooKeeper hides these types from clients.',
-    '容器节点和 TTL 节点的副本是持久节点，不会被自动删除。ZooKeeper 不向客户端公开这两种类型。',
+    'If the server hides its type, the copy of a container or TTL node is persistent, so it is never deleted automatically. Apache ZooKeeper hides these types.',
+    '如果服务器不公开节点类型，容器节点和 TTL 节点的副本就是持久节点，不会被自动删除。Apache ZooKeeper 不公开这两种类型。',
   ],
   typeCount: [
     (count: number) => `Type ${count}, the number of selected nodes, to confirm`,
@@ -54,6 +55,12 @@ export const policies = strings({
   fail: ['Stop, and change nothing', '停止，不做任何修改'],
   skip: ['Keep its data', '保留现有数据'],
   overwrite: ['Overwrite its data', '覆盖现有数据'],
+});
+
+export const readerChoices = strings({
+  '': ['Stop, and change nothing', '停止，不做任何修改'],
+  replaceAcls: ['Give all existing nodes the ACLs of their source', '把所有现有节点的 ACL 换成来源的 ACL'],
+  allowOtherReaders: ['Write them for whoever may read at the destination', '照样写入；能读目标位置的客户端都能读到'],
 });
 
 export const counterChoices = strings({

@@ -1,7 +1,7 @@
 // Evaluates access rules. Among the rules of a caller's roles, those with the longest path at or above the node apply,
 // and their permissions are combined. Without any, access is denied.
 
-import { permOfLetter } from '@corral/protocol';
+import { permOfLetter, perms } from '@corral/protocol';
 import { inRange } from '../acl/ip-address.ts';
 import type { Identity } from '../acl/schemes.ts';
 import { AccessError, isPattern, parseAccess } from './document.ts';
@@ -36,6 +36,10 @@ export class AccessRules {
   readonly #patterns: { readonly pattern: string; readonly role: string }[] = [];
   /** Each caller's roles, cached by identity list. That is safe because the lists are immutable. */
   readonly #callers = new WeakMap<readonly Identity[], Caller>();
+  /** By the deepest branch that has rules, filled on demand. */
+  readonly #audiences = new Map<Branch, string | undefined>();
+  /** One list for each member of a role. */
+  #members: (readonly Identity[])[] | undefined;
 
   /** Parses an access rules document; undefined if `data` is not a valid one. */
   static from(data: Uint8Array | null, origin?: 'stored'): AccessRules | undefined {
@@ -85,6 +89,32 @@ export class AccessRules {
     return verdict;
   }
 
+  /**
+   * A fingerprint of the members that may read a path; undefined if everyone may. Any reader sees it, so it does not
+   * depend on password hashes.
+   */
+  audienceOf(path: string): string | undefined {
+    if (!this.document.enabled) return undefined;
+    let [deepest, branch]: [Branch, Branch | undefined] = [this.#root, this.#root];
+    for (const name of path.slice(1).split('/')) {
+      branch = branch.children.get(name);
+      if (branch === undefined) break;
+      if (branch.permsByRole.size > 0) deepest = branch;
+    }
+    if (!this.#audiences.has(deepest)) this.#audiences.set(deepest, this.#audienceAt(deepest.path || '/'));
+    return this.#audiences.get(deepest);
+  }
+
+  #audienceAt(path: string): string | undefined {
+    if (this.grants([], perms.read, path)) return undefined;
+    this.#members ??= [...new Set(Object.values(this.document.roles).flatMap(({ members }) => members))]
+      .filter((member) => member !== 'world')
+      .map((member) => [{ scheme: member.split(':', 1)[0], id: member.slice(member.indexOf(':') + 1) }]);
+    const readers = this.#members.filter((member) => this.grants(member, perms.read, path));
+    const names = readers.map(([{ scheme, id }]) => `${scheme}:${scheme === 'digest' ? id.split(':', 1)[0] : id}`);
+    return fingerprintOf(names.sort().join('\0'));
+  }
+
   #callerOf(identities: readonly Identity[]): Caller {
     let caller = this.#callers.get(identities);
     if (caller !== undefined) return caller;
@@ -101,7 +131,18 @@ export class AccessRules {
   }
 }
 
+/** Two 32-bit hashes in the manner of FNV-1a. Only those who manage the rules could make them collide. */
+function fingerprintOf(text: string): string {
+  const hashBy = (factor: number): string => {
+    let hash = 0x811c9dc5;
+    for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), factor);
+    return (hash >>> 0).toString(16).padStart(8, '0');
+  };
+  return hashBy(0x01000193) + hashBy(0x5bd1e995);
+}
+
 function matches(pattern: string, name: string): boolean {
+  if (pattern === name) return true;
   if (!pattern.startsWith('ip:')) return name.startsWith(pattern.slice(0, -1));
   return name.startsWith('ip:') && inRange(name.slice(3), pattern.slice(3));
 }

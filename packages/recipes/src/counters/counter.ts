@@ -91,9 +91,11 @@ export class Counter {
   readonly #initial: bigint;
   readonly #attempts: number;
   readonly #acl: NonNullable<AclOption['acl']>;
+  /** Begins the ids of this counter's writes. */
+  readonly #label: string;
 
   /** @internal */
-  constructor(zk: Client, path: string, options: CounterOptions = {}) {
+  constructor(zk: Client, path: string, options: CounterOptions = {}, label = '') {
     checkRecipe('a counter', { zk, path, options }, known);
     this.#zk = withRetries(zk);
     this.path = path;
@@ -102,6 +104,7 @@ export class Counter {
     this.#initial = options.initial ?? 0n;
     this.#attempts = options.attempts ?? defaultAttempts;
     this.#acl = options.acl ?? 'open';
+    this.#label = label;
   }
 
   /** Reads the current value. */
@@ -175,7 +178,7 @@ export class Counter {
     // Earlier releases write without a condition at this version, and rely on the lock.
     if (read.version === uncheckableVersion && held === null) return 'locked';
     const change = { before: read.value, after: next(read.value) };
-    const mark = newMark(this.#zk, read.version);
+    const mark = newMark(this.#zk, this.#label, read.version);
     try {
       await this.#write(read, change.after, mark, held).commit({ signal });
       return change;
@@ -316,8 +319,8 @@ interface Mark {
 /** Number of recent write ids to keep. A write whose reply was lost can be looked up until this many follow it. */
 const marksMax = 16;
 
-const newMark = ({ clock }: Client, versionBefore: number): Mark => ({
-  id: clock.uuid(),
+const newMark = ({ clock }: Client, label: string, versionBefore: number): Mark => ({
+  id: label + clock.uuid(),
   version: (versionBefore + 1) | 0,
 });
 

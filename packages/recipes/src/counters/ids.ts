@@ -25,6 +25,8 @@ export interface IdOptions extends AclOption {
 }
 
 const defaultBlock = 100;
+/** Corral's restores find it among the counter's latest writes, and then do not lower the counter. */
+const label = 'ids-';
 
 const known: Checks<IdOptions> = { ...aclChecks, block: kinds.count, first: kinds.bigint };
 
@@ -43,7 +45,7 @@ export class Ids {
     checkRecipe('ids', { zk, path, options }, known);
     const { block = defaultBlock, first = 1n, acl } = options;
     this.#zk = zk;
-    this.#counter = new Counter(zk, path, { initial: first, acl });
+    this.#counter = new Counter(zk, path, { initial: first, acl }, label);
     this.#block = BigInt(block);
   }
 

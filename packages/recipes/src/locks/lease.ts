@@ -5,6 +5,7 @@
 //   <path>/clock   written to read the servers' time
 //   <path>/z-<n>   named after the czxid of <path>, whose versions start again if it is deleted and recreated;
 //                  `release` deletes it, so that <path> can be deleted
+//   <path>/z-<n>-<epoch>   replaces it in a later epoch, because a restored backup keeps the czxid and lowers the version
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
@@ -240,9 +241,10 @@ export class Lease {
 
   /** Returns the marker for `guard`, and creates it if it is missing. False if the lease was deleted meanwhile. */
   async #mark(stat: Stat, signal: AbortSignal | undefined): Promise<string | false> {
-    const marker = join(this.path, `z-${stat.czxid.toString(16)}`);
+    const marker = join(this.path, markerName(stat));
     // Not `exists`, for which older servers skip the ACL that `check` applies.
     if ((await this.#read(signal, marker)) !== null) return marker;
+    if (epochOf(stat.mzxid) !== epochOf(stat.czxid)) await this.#dropOlderMarkers(stat, signal);
     const options = { acl: this.#options.acl ?? 'open', signal };
     try {
       await this.#zk.create(marker, '', options);
@@ -252,6 +254,17 @@ export class Lease {
       await this.#zk.create(marker, '', { ...options, mode: 'container' });
     }
     return (await this.#zk.exists(this.path, { signal }))?.czxid === stat.czxid && marker;
+  }
+
+  /** A later holder's marker stays, in case this process has paused. */
+  async #dropOlderMarkers({ czxid, mzxid }: Stat, signal: AbortSignal | undefined): Promise<void> {
+    for (const name of (await this.#zk.children(this.path, { signal })).children) {
+      const [, lease, epoch = '0']: (string | undefined)[] = /^z-([\da-f]+)(?:-([\da-f]+))?$/.exec(name) ?? [];
+      if (lease !== czxid.toString(16) || BigInt(`0x${epoch}`) >= epochOf(mzxid)) continue;
+      await this.#zk.delete(join(this.path, name), { signal }).catch((error: unknown) => {
+        if (!ZkError.is(error, 'NoNode') && !ZkError.is(error, 'NoAuth') && !ZkError.is(error, 'NotEmpty')) throw error;
+      });
+    }
   }
 
   async #read(signal: AbortSignal | undefined, path = this.path): Promise<Read | null> {
@@ -264,6 +277,12 @@ export class Lease {
     }
   }
 }
+
+const epochOf = (zxid: bigint): bigint => zxid >> 32n;
+
+/** Corral's restores recognize these names, and leave such nodes out. */
+const markerName = ({ czxid, mzxid }: Stat): string =>
+  `z-${czxid.toString(16)}${epochOf(mzxid) === epochOf(czxid) ? '' : `-${epochOf(mzxid).toString(16)}`}`;
 
 /** After an ambiguous write, `tryAcquire` reads again. If the lease is ours, the next write renews it. */
 const mayTryAgain = (error: unknown): boolean =>

@@ -3,6 +3,7 @@
 
 import { parentPath } from '@corral/protocol';
 import type { Archive } from './archive.ts';
+import { listsIds, marksOf, nextIdIn } from './recipe-nodes.ts';
 import { replay } from './replay.ts';
 import type { Gap } from './replay.ts';
 import { familyScope, isWithin, nodesScope, subtreeScope } from './scope.ts';
@@ -11,6 +12,7 @@ import { countersOf } from './writer/counters.ts';
 import type { Target } from './writer/goal.ts';
 import { unreadable } from './writer/live-tree.ts';
 import type { Plan } from './writer/plan.ts';
+import { withNextId } from './writer/recipes.ts';
 
 export function raiseCounter(targets: Map<string, Target>, path: string, sequence: number): void {
   const target = targets.get(path);
@@ -41,6 +43,27 @@ async function search(archive: Archive, targets: Map<string, Target>, after: num
   return { deleted, gaps };
 }
 
+/** Those of `paths` that are counters of `ids` get the highest value that they have had since. */
+async function raiseIds(archive: Archive, targets: Map<string, Target>, after: number, paths: Iterable<string>) {
+  const counters = [...paths].filter((path) => nextIdIn(targets.get(path)!.node?.data) !== undefined);
+  if (counters.length === 0) return;
+  const scope = { ...nodesScope(new Set(counters.flatMap((path) => [path, marksOf(path)]))), omitsAncestorData: true };
+  const raised = new Map(counters.map((path) => [path, targets.get(path)!]));
+  const issuers = new Set<string>();
+  await replay(
+    archive,
+    scope,
+    { after, upTo: archive.lastZxid },
+    {
+      changed({ path, after: node }) {
+        if (raised.has(path)) raised.set(path, withNextId(raised.get(path)!, nextIdIn(node?.data)));
+        if (path === marksOf(parentPath(path)) && listsIds(node?.data)) issuers.add(parentPath(path));
+      },
+    },
+  );
+  for (const [path, target] of raised) if (issuers.has(path)) targets.set(path, target);
+}
+
 /** A counter is exact only in a replay that includes all children of its node. */
 export async function raiseCountersOf(
   archive: Archive,
@@ -63,6 +86,8 @@ export async function raiseCounters(
   for (const path of found.deleted) targets.set(path, { ...targets.get(path)!, wasReset: true });
   const inexact = [...found.deleted].filter((path) => subtree === undefined || !isWithin(path, subtree));
   await raiseCountersOf(archive, targets, after, inexact);
+  // In a subtree, the plan finds the live counters of ids by itself.
+  await raiseIds(archive, targets, after, subtree === undefined ? targets.keys() : found.deleted);
   return found;
 }
 

@@ -19,6 +19,10 @@ export interface NodeState {
   readonly children: number;
   /** The number that the next sequential child gets. */
   readonly sequence: number;
+  /** See `NodeDetails`. Only the nodes of a live tree and of a copy have it. */
+  readonly audience?: string | undefined;
+  /** True if the server does not tell container and TTL nodes from persistent ones. */
+  readonly hidesKind?: boolean;
 }
 
 export type NodeTxn = Exclude<SingleTxn, { kind: 'check' | 'error' }>;

@@ -89,7 +89,28 @@ it('sync --watch covers a burst with one pass, and a change during a pass with a
   await until(() => printed.includes('created /app/late\n') && passes().length >= 3);
   stop();
   expect((await ended).code).toBe(0);
-  expect(passes()).toEqual(['1 change\n', '20 changes\n', '1 change\n']);
+  expect(passes()).toEqual(['1 change\n', '20 changes\n', '1 change\n', '0 changes\n']);
+});
+
+it('sync --watch ends with a full pass, which needs no event', async () => {
+  const { zk, start } = await scene();
+  await zk.create('/app', '');
+  const { printed, ended, stop } = start('sync', '/app', '/copy', '--watch', '--acl', '-y');
+  await until(() => printed.includes('1 change\n'));
+  await zk.setAcl('/app', 'readOnly');
+  stop();
+  expect((await ended).code).toBe(0);
+  expect((await zk.getAcl('/copy')).acl).toEqual((await zk.getAcl('/app')).acl);
+});
+
+it('sync --watch exits with 1 if its last pass fails', async () => {
+  const { zk, start } = await scene();
+  await zk.create('/app', '');
+  const { printed, ended, stop } = start('sync', '/app', '/copy', '--watch', '-y');
+  await until(() => printed.includes('1 change\n'));
+  await zk.setAcl('/app', [{ scheme: 'ip', id: '192.0.2.1', perms: 31 }]);
+  stop();
+  expect(await ended).toMatchObject({ code: 1, err: expect.stringContaining('/copy may lack changes') });
 });
 
 it.each([

@@ -12,7 +12,8 @@ const copy = { goal: { mode: 'copy' }, only: 'content' } as const;
 it('a copy advances 1,000 numbers in all, first those of copied sequential children', async () => {
   const { top, write, take } = await scene(leader);
   const nodes = { '': { sequence: 700 }, [item(699)]: {}, '/a': { sequence: 400 }, '/b': { sequence: 200 } };
-  const { warnings, cost } = await write(nodes, copy);
+  await expect(write(nodes, copy)).rejects.toMatchObject({ path: `${top}/a`, option: 'largeCounters' });
+  const { warnings, cost } = await write(nodes, { ...copy, largeCounters: 'skip' });
   expect(warnings).toEqual([{ reason: 'counterLarge', paths: [`${top}/a`] }]);
   expect(cost).toEqual({ operations: 4 + 2 * (697 + 200), transactions: 1 });
   expect(await take()).toBeGreaterThanOrEqual(700);
@@ -51,9 +52,14 @@ it('a long advance comes last, and an interruption opens its parent', async () =
   expect([cost, await take()]).toEqual([{ operations: 2 + 2 * 2899, transactions }, 3000]);
 });
 
-it.each([1 | 2, 1 | 2 | 4])('a copy needs no permission for a counter (perms %i)', async (perms) => {
-  const { top, app, write, text } = await scene(leader);
-  await app.create(top, '', { acl: world(perms) });
-  const { warnings } = await write({ '': { data: 'new', sequence: 5 } }, copy);
-  expect([warnings, await text('')]).toEqual([[{ reason: 'counterRefused', paths: [top] }], 'new']);
-});
+it.each([1 | 2, 1 | 2 | 4])(
+  'a copy omits a counter that it may not raise only on request (perms %i)',
+  async (perms) => {
+    const { top, app, write, text } = await scene(leader);
+    await app.create(top, '', { acl: world(perms) });
+    const nodes = { '': { data: 'new', sequence: 5 } };
+    await expect(write(nodes, copy)).rejects.toMatchObject({ code: 'NoAuth', option: 'largeCounters' });
+    const { warnings } = await write(nodes, { ...copy, largeCounters: 'skip' });
+    expect([warnings, await text('')]).toEqual([[{ reason: 'counterRefused', paths: [top] }], 'new']);
+  },
+);

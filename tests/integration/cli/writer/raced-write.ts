@@ -12,7 +12,7 @@ export async function racedWrite(client: Client, op: 'set' | 'delete', path: str
   const node = { path: '', type: 'persistent', data, acl, sequence: 0, ctime: new Date(0) } as const;
   const goal: Goal =
     op === 'set'
-      ? await copyGoal({ nodes: [node], to: path, existing: { only: 'data' }, counters: false })
+      ? await copyGoal({ client, call: {} }, { nodes: [node], to: path, existing: { only: 'data' }, counters: false })
       : { at: 0, mode: 'delete', targets: new Map([[path, { node: undefined }]]) };
   const send: LiveTree['send'] = async (...request) => {
     await client.set(path, 'theirs');

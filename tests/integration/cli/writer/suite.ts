@@ -75,13 +75,13 @@ export async function scene(leader: Leader) {
       sequence,
       ctime: new Date(0),
     }));
+    await using client = await login(run.isAnonymous ? undefined : 'ann');
     const goal = {
       at: 0,
       top,
-      targets: (await copyGoal({ nodes, to: top, existing: { only }, counters: true })).targets,
+      targets: (await copyGoal({ client, call: {} }, { nodes, to: top, existing: { only }, counters: true })).targets,
       ...run.goal,
     };
-    await using client = await login(run.isAnonymous ? undefined : 'ann');
     const tree = [leader.wrap, wrap].reduce((inner, outer) => outer?.(inner) ?? inner, liveTree({ client, call: {} }));
     const plan = await planOf(goal, await readLive(tree, goal));
     const schedule = await checkPlan(tree, plan, run);

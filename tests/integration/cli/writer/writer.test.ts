@@ -98,9 +98,11 @@ describe('the commands', () => {
     ]);
   });
 
-  it.each(['cp', 'sync', 'mv'])('%s warns that a client cannot see TTLs', async (verb) => {
+  it.each(['cp', 'sync', 'mv'])('%s warns only if it loses the type of a container', async (verb) => {
     await run(`create /${verb}`);
-    expect((await corral([verb, `/${verb}`, `/${verb}-new`])).err).toMatch(/warning: .*TTL/);
+    await run(`create /${verb}-box --mode container`);
+    expect((await corral([verb, `/${verb}`, `/${verb}-new`])).err).not.toContain('warning');
+    expect(/warning: .*TTL/.test((await corral([verb, `/${verb}-box`, `/${verb}-box-new`])).err)).toBe(verb === 'sync');
   });
 });
 

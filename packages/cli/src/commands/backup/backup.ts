@@ -60,7 +60,7 @@ export function registerBackup(program: Command, context: Context): void {
     )
     .option('--history <id>', 'the history to restore, if the backup has several')
     .option('--epoch <n>', 'the epoch of the restored data (default: the last epoch plus 1000)', parseCount)
-    .option('--no-counters', 'do not read the later backup for sequence counters; numbers may be issued again')
+    .option('--no-counters', 'do not raise sequence counters and ids; numbers may be issued again')
     .option('--ignore-digests', 'accept a tree that differs from the digests in the log');
   verb('prune', 'remove old backups')
     .option(...keepOption)

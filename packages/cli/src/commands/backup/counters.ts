@@ -4,12 +4,14 @@ import type { RestoredState } from '@corral/core';
 import { decodeText, parentPath } from '@corral/protocol';
 import { describeGap, isGap, readForward, readSnapshot, recordsOf, writesOf } from '@corral/server/history';
 import type { Archive } from '@corral/server/history';
+import type { RecipeRepair } from './recipes.ts';
 import { txnOf } from './source.ts';
 
 /** Raises each counter to the highest that its path has in the rest of the backup. Returns the sum of the increases. */
 export async function raiseCounters(
   { tree }: RestoredState,
   archive: Archive,
+  recipes: RecipeRepair,
   notify: (text: string) => void,
 ): Promise<number> {
   let sum = 0;
@@ -21,8 +23,11 @@ export async function raiseCounters(
   };
   for await (const item of readForward(archive, { after: tree.lastZxid, upTo: archive.lastZxid })) {
     if (!isGap(item)) {
-      for (const write of recordsOf(item).flatMap((record) => writesOf(txnOf(record).txn)))
-        if (write.kind === 'create') raise(parentPath(write.path), write.parentCversion);
+      for (const record of recordsOf(item)) {
+        const writes = writesOf(txnOf(record).txn);
+        for (const write of writes) if (write.kind === 'create') raise(parentPath(write.path), write.parentCversion);
+        recipes.sawLater(writes);
+      }
       continue;
     }
     notify(`warning: the backup has ${describeGap(item)}; sequence numbers from there may be issued again`);

@@ -60,7 +60,7 @@ export function writerTree(requests: Requests, chroot: string, bytesMax: number,
     accepts: (size) => write((tree) => tree.accepts(size)),
     identities: () => write((tree) => tree.identities()),
     withKey: (key) => write(() => keyedSession(requests, key)),
-    hidesTypes: true,
+    audiences: (paths) => scan(paths, (tree, path) => tree.audiences([path]), noBytes),
     interrupted: () => link.stopping.signal,
     error: writerErrors(() => link.loginAdvice),
   };

@@ -12,16 +12,16 @@ import { writable } from '../../nodes/masked-acl.ts';
 import { readNodes } from '../../nodes/subtree.ts';
 import type { Copied } from '../../nodes/subtree.ts';
 import { refusal } from '../../nodes/write.ts';
+import { overwritten } from '../../transfer/acl-options.ts';
+import type { AclFlags } from '../../transfer/acl-options.ts';
 import type { PlanFlags } from '../../transfer/check-plan.ts';
 import { copyGoal, refuseEphemerals } from '../../transfer/copy.ts';
 import { liveTree } from '../../transfer/live-tree.ts';
 
-export interface CopyFlags extends PlanFlags {
+export interface CopyFlags extends PlanFlags, AclFlags {
   readonly recursive?: boolean;
   readonly parents?: boolean;
   readonly overwrite?: boolean;
-  /** True to copy the ACLs of the nodes; false with --no-acl. */
-  readonly acl: boolean;
   readonly counters: boolean;
 }
 
@@ -60,14 +60,15 @@ export async function destination(
   task: Task,
   { nodes }: Copied,
   to: string,
-  { overwrite, parents, counters }: CopyFlags,
+  flags: CopyFlags,
 ): Promise<{ goal: Goal; live: LiveNodes }> {
-  const goal = await copyGoal({
+  const { overwrite, parents, counters, allowOtherReaders } = flags;
+  const goal = await copyGoal(task, {
     nodes,
     to,
     counters,
-    hidesTypes: true,
-    existing: overwrite === true ? { only: 'content' } : { expected: null },
+    allowOtherReaders,
+    existing: overwrite === true ? overwritten(flags) : { expected: null },
   });
   const live = await readVisible(liveTree(task), goal);
   if (overwrite !== true && live.has(to)) throw refusal({ op: 'create', path: to }, 'NodeExists');

@@ -3,10 +3,11 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { destination, source, printResult } from './copy-options.ts';
 import type { CopyFlags } from './copy-options.ts';
-import { noAclHelp } from '../../nodes/masked-acl.ts';
+import { addAclOptions } from '../../transfer/acl-options.ts';
 import { announcePlan } from '../../transfer/check-plan.ts';
+import { throwWithChoices } from '../../transfer/copy.ts';
 import { addCounterOptions } from '../../transfer/counter-options.ts';
-import { throwAsConflict, writePlan } from '../../transfer/write-plan.ts';
+import { writePlan } from '../../transfer/write-plan.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 
@@ -17,7 +18,6 @@ export function registerCp(program: Command, context: Context): void {
     .argument('<to>')
     .option('-r, --recursive', 'include all descendants')
     .option('-p, --parents', 'create missing parents of <to>')
-    .option('--no-acl', noAclHelp)
     .option('--overwrite', 'replace the data of existing nodes')
     .description('copy a node with its data and ACL')
     .action(async (from: string, to: string, flags: CopyFlags, command: Command) => {
@@ -25,12 +25,12 @@ export function registerCp(program: Command, context: Context): void {
       const count = await withClient(globals, 'one command', async (task) => {
         const found = await source(task, from, to, flags, context);
         const { goal, live } = await destination(task, found, to, flags);
-        const plan = await planOf(goal, live).catch(throwAsConflict);
+        const plan = await planOf(goal, live).catch(throwWithChoices);
         const checked = await announcePlan(task, plan, context, flags);
         await writePlan(task, checked, context, { resume: 'repeat the command with --overwrite' });
         return found.nodes.length;
       });
       await printResult(context, globals, { from, to, copied: count }, `${count} copied\n`);
     });
-  examples(addCounterOptions(command), 'cp /config /config-backup -r', 'cp /a /b/c/d -p');
+  examples(addCounterOptions(addAclOptions(command)), 'cp /config /config-backup -r', 'cp /a /b/c/d -p');
 }

@@ -7,7 +7,9 @@ import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { confirmed, examples, lines } from '../../lib/verb.ts';
-import { noAclHelp, writable } from '../../nodes/masked-acl.ts';
+import { writable } from '../../nodes/masked-acl.ts';
+import { addAclOptions, overwritten } from '../../transfer/acl-options.ts';
+import type { AclFlags } from '../../transfer/acl-options.ts';
 import { announcePlan } from '../../transfer/check-plan.ts';
 import type { PlanFlags } from '../../transfer/check-plan.ts';
 import { planCopy } from '../../transfer/copy.ts';
@@ -15,10 +17,8 @@ import { addCounterOptions } from '../../transfer/counter-options.ts';
 import { readExport } from '../../transfer/tree-source.ts';
 import { writePlan } from '../../transfer/write-plan.ts';
 
-interface ImportFlags extends PlanFlags {
+interface ImportFlags extends PlanFlags, AclFlags {
   readonly prune?: boolean;
-  /** True to import the ACLs of the nodes; false with --no-acl. */
-  readonly acl: boolean;
   readonly counters: boolean;
   readonly onConflict: 'skip' | 'overwrite' | 'fail';
 }
@@ -29,7 +29,6 @@ export function registerImport(program: Command, context: Context): void {
     .argument('<file>', 'JSON, YAML or ndjson; - for standard input')
     .argument('[path]', 'target path', '/')
     .option('-n, --dry-run', 'print the changes without making them')
-    .option('--no-acl', noAclHelp)
     .option('--prune', 'delete nodes that the file does not have')
     .addOption(
       new Option('--on-conflict <what>', 'action for existing nodes with different data')
@@ -41,7 +40,7 @@ export function registerImport(program: Command, context: Context): void {
       importFile(file, path, command, context),
     );
   examples(
-    addCounterOptions(command),
+    addCounterOptions(addAclOptions(command)),
     'import config.json /config',
     'import backup.yaml / --dry-run',
     'import - /config --on-conflict overwrite',
@@ -50,11 +49,14 @@ export function registerImport(program: Command, context: Context): void {
 
 async function importFile(file: string, path: string, command: Command, context: Context): Promise<void> {
   const [globals, flags] = [globalsOf(command), command.opts<ImportFlags>()];
+  if (flags.acl === true && flags.onConflict === 'skip')
+    throw new UsageError('--acl changes existing nodes, but --on-conflict skip leaves them alone: choose one');
   const { root, nodes: found } = await readExport(file, context, flags.prune === true);
-  const source = flags.acl ? found : writable(found, path, flags);
+  const source = flags.acl === false ? writable(found, path, flags) : found;
   await withClient(globals, 'one command', async (task) => {
-    const existing = { only: flags.onConflict === 'skip' ? 'existence' : 'content' } as const;
-    const copy = { nodes: source, to: path, existing, counters: flags.counters, prunes: flags.prune === true };
+    const existing = flags.onConflict === 'skip' ? ({ only: 'existence' } as const) : overwritten(flags);
+    const { counters, allowOtherReaders } = flags;
+    const copy = { nodes: source, to: path, existing, counters, allowOtherReaders, prunes: flags.prune === true };
     const { plan, changes } = await planCopy(task, copy);
     if (flags.onConflict === 'fail') refuseConflicts(changes);
     const extra = changes.filter(({ op }) => op === 'delete').length;

@@ -8,12 +8,13 @@ import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { confirmed, examples } from '../../lib/verb.ts';
 import { changedMeanwhile } from '../../nodes/changed-meanwhile.ts';
-import { noAclHelp } from '../../nodes/masked-acl.ts';
 import { refusal } from '../../nodes/write.ts';
+import { addNewAclOptions } from '../../transfer/acl-options.ts';
 import { announcePlan } from '../../transfer/check-plan.ts';
+import { throwWithChoices } from '../../transfer/copy.ts';
 import { addCounterOptions } from '../../transfer/counter-options.ts';
 import { liveTree } from '../../transfer/live-tree.ts';
-import { throwAsConflict, writePlan } from '../../transfer/write-plan.ts';
+import { writePlan } from '../../transfer/write-plan.ts';
 import { destination, source, printResult } from './copy-options.ts';
 import type { CopyFlags } from './copy-options.ts';
 
@@ -24,7 +25,6 @@ export function registerMv(program: Command, context: Context): void {
     .argument('<to>')
     .option('-r, --recursive', 'include all descendants')
     .option('-p, --parents', 'create missing parents of <to>')
-    .option('--no-acl', noAclHelp)
     .description('move a node in one transaction')
     .action(async (from: string, to: string, flags: CopyFlags, command: Command) => {
       const globals = globalsOf(command);
@@ -38,7 +38,7 @@ export function registerMv(program: Command, context: Context): void {
       });
       await printResult(context, globals, { from, to, moved: count }, `${count} moved\n`);
     });
-  examples(addCounterOptions(command), 'mv /jobs/7 /done/7', 'mv /app /app-old -r -y');
+  examples(addCounterOptions(addNewAclOptions(command)), 'mv /jobs/7 /done/7', 'mv /app /app-old -r -y');
 }
 
 /** A move deletes only its source, so a conflict of a delete means that the source has changed. */
@@ -63,5 +63,5 @@ async function planMove(task: Task, from: string, to: string, flags: CopyFlags, 
   if (!old.has(from)) throw refusal({ op: 'delete', path: from }, 'NoNode');
   if (flags.recursive !== true && old.get(from)!.children > 0) throw refusal({ op: 'delete', path: from }, 'NotEmpty');
   const { goal, live } = await destination(task, found, to, flags);
-  return planOfMove(goal, live, old).catch(throwAsConflict);
+  return planOfMove(goal, live, old).catch(throwWithChoices);
 }

@@ -3,8 +3,9 @@ import type { StreamEvent } from '@corral/client';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, advising } from '../../lib/exit-codes.ts';
-import { warn } from '../../lib/user-input.ts';
-import { noAclHelp, writable } from '../../nodes/masked-acl.ts';
+import { writable } from '../../nodes/masked-acl.ts';
+import { addAclOptions, overwritten } from '../../transfer/acl-options.ts';
+import type { AclFlags } from '../../transfer/acl-options.ts';
 import { announcePlan } from '../../transfer/check-plan.ts';
 import type { PlanFlags } from '../../transfer/check-plan.ts';
 import { planCopy } from '../../transfer/copy.ts';
@@ -19,11 +20,12 @@ import { confirmed, counted, examples, line } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 
-interface SyncFlags extends PlanFlags {
+interface SyncFlags extends PlanFlags, AclFlags {
   readonly watch?: boolean;
   readonly keep?: boolean;
-  readonly acl?: boolean;
   readonly counters: boolean;
+  /** True in the pass that ends --watch, which must see every committed write. */
+  readonly isLast?: boolean;
 }
 
 type Tree = TreeSource & { readonly kind: 'tree' };
@@ -34,10 +36,8 @@ export function registerSync(program: Command, context: Context): void {
     .argument('<from>', treeSourceHelp)
     .argument('<to>', 'a path, host:port/path, or zk://host/path')
     .option('--keep', 'keep nodes that are not in <from>')
-    .option('--acl', 'also synchronize ACLs')
-    .option('--no-acl', noAclHelp)
     .option('-n, --dry-run', 'print the number of changes without making them')
-    .option('--watch', 'keep synchronizing until interrupted')
+    .option('--watch', 'keep synchronizing until interrupted, and then make a last pass')
     .description('mirror one subtree to another')
     .action(async (from: string, to: string, flags: SyncFlags, command: Command) => {
       const globals = globalsOf(command);
@@ -49,7 +49,7 @@ export function registerSync(program: Command, context: Context): void {
       } else await once(source, target, flags, globals, context);
     });
   examples(
-    addCounterOptions(command),
+    addCounterOptions(addAclOptions(command)),
     'sync /config /config-copy',
     'sync zk1:2181/app zk2:2181/app --watch',
     'sync backup.json /app -n',
@@ -59,14 +59,15 @@ export function registerSync(program: Command, context: Context): void {
 
 async function once(source: TreeSource, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
   if (source.kind === 'tree') await refuseNested(source, target, globals);
-  const { nodes: found } = await readTreeSource(source, globals, context, { complete: flags.keep !== true });
+  const reading = { complete: flags.keep !== true, latest: flags.isLast === true };
+  const { nodes: found } = await readTreeSource(source, globals, context, reading);
   const top = source.kind === 'file' ? source.top : source.path;
   const wanted = flags.acl === false ? writable(found, top, { acl: false }) : found;
   if (wanted.length === 0) throw new UsageError('there is nothing to sync: the source is empty or does not exist');
   await atTree(target, globals, 'one command', async (task) => {
-    const existing = { only: flags.acl === true ? undefined : 'content' } as const;
-    const copy = { nodes: wanted, to: target.path, existing, counters: flags.counters, prunes: flags.keep !== true };
-    const { plan, changes } = await planCopy(task, { ...copy, hidesTypes: source.kind === 'tree' }, top);
+    const { counters, allowOtherReaders } = flags;
+    const copy = { nodes: wanted, to: target.path, existing: overwritten(flags), counters, allowOtherReaders };
+    const { plan, changes } = await planCopy(task, { ...copy, prunes: flags.keep !== true }, top);
     const checked = await announcePlan(task, plan, context, flags);
     if (flags.dryRun === true) return printCount(changes.length, globals, context);
     const extra = changes.filter(({ op }) => op === 'delete').length;
@@ -98,14 +99,9 @@ async function withRetry(work: () => Promise<void>, signal: AbortSignal, context
     }
     await pause(retryMs, signal);
   } while (!signal.aborted);
-  // Not an error: a signal is the normal end of --watch.
-  warn(context, 'interrupted, and the target may lack the last changes: run corral sync without --watch to copy them');
 }
 
-/**
- * Logs the events, and runs one pass for all that have arrived since the last one began. A signal ends the events.
- * Those that came before it still get their pass, so that a script can stop its writer and then this command.
- */
+/** Logs the events, and runs one pass for all that have arrived since the last one began. A signal ends the events. */
 async function passPerBurst(
   events: AsyncIterable<StreamEvent>,
   pass: () => Promise<void>,
@@ -128,14 +124,14 @@ async function passPerBurst(
   };
   const listening = listen();
   listening.then(end, end);
-  while (unhandled > 0 || !ended.signal.aborted) {
+  while (!ended.signal.aborted) {
     if (unhandled === 0) {
       await new Promise<void>((resolve) => (wake = resolve));
       continue;
     }
     await pause(settleMs, signal);
     unhandled = 0;
-    await withRetry(pass, signal, context);
+    if (!signal.aborted) await withRetry(pass, signal, context);
   }
   await listening;
 }
@@ -147,10 +143,18 @@ async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: Glo
   if (!(await confirmed(context, globalsAt(target, globals), question))) return;
   const signal = context.interrupted();
   const pass = (): Promise<void> => once(source, target, flags, { ...globals, yes: true }, context);
-  await atTree(source, globals, 'until interrupted', async ({ client }) => {
-    const events = client.watch(source.path, { recursive: true, signal });
-    await events.ready;
-    await pass();
-    await passPerBurst(events, pass, signal, context);
+  try {
+    await atTree(source, globals, 'until interrupted', async ({ client }) => {
+      const events = client.watch(source.path, { recursive: true, signal });
+      await events.ready;
+      await pass();
+      await passPerBurst(events, pass, signal, context);
+    });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  // Events may still be on their way, and a change of an ACL has none.
+  await once(source, target, { ...flags, isLast: true }, { ...globals, yes: true }, context).catch((cause: unknown) => {
+    throw new Error(`the last pass failed, so ${target.path} may lack changes: ${(cause as Error).message}`, { cause });
   });
 }

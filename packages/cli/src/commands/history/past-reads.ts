@@ -1,6 +1,7 @@
 // `get`, `ls`, `tree` and `export` with --at, and `diff` with --from.
 
 import type { Stat } from '@corral/client';
+import { AccessRules, accessPath } from '@corral/core';
 import { JuteReader, JuteWriter, baseName, formatZxid, records } from '@corral/protocol';
 import { nodeAt, pathsFrom, subtreeScope, treeAt, zxidAt } from '@corral/server/history';
 import type { Archive, Tree } from '@corral/server/history';
@@ -78,12 +79,14 @@ export function pastCopies(invocation: Invocation, source: TreeSource, moments: 
 function copyOf(tree: Tree, top: string, chroot: Chroot): Copied {
   checkNodeCount('tree', tree.count);
   const [nodes, skipped]: [CopiedNode[], string[]] = [[], []];
+  const rules = AccessRules.from(nodeAt(tree, accessPath)?.data ?? null, 'stored');
   for (const path of [...pathsFrom(tree, top)].sort()) {
     if (top === '/' && isSystemPath(path)) continue;
     const { kind: type, ttlMs, data, acl, sequence } = nodeAt(tree, path)!;
     const [{ ctime }, ttl] = [statOf(tree, tree.find(path)), type === 'ttl' && { ttl: ttlMs }];
+    const audience = rules?.audienceOf(path);
     if (type === 'ephemeral') skipped.push(chroot.shown(path));
-    else nodes.push({ path: below(top, path), type, ...ttl, data, acl: clientAcl(acl), ctime, sequence });
+    else nodes.push({ path: below(top, path), type, ...ttl, data, acl: clientAcl(acl), audience, ctime, sequence });
   }
   return { nodes, skipped };
 }

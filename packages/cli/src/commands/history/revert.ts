@@ -1,7 +1,7 @@
 // Shows the plan of an undo or restore, and applies it after confirmation.
 
 import { formatZxid } from '@corral/protocol';
-import { HistoryError, counterDoubt, planOf, readLive, totalsOf } from '@corral/server/history';
+import { HistoryError, OtherReadersError, counterDoubt, planOf, readLive, totalsOf } from '@corral/server/history';
 import type { Checked, CounterOptions, CounterSearch, Goal, LiveNodes, Plan, Skipped } from '@corral/server/history';
 import type { Moment } from '@corral/server/moment';
 import { withClient } from '../../connection/with-client.ts';
@@ -27,6 +27,7 @@ export interface RevertFlags extends SourceFlags, CounterOptions {
   readonly unchangedSince?: number;
   readonly allowGaps?: boolean;
   readonly dryRun?: boolean;
+  readonly allowOtherReaders?: boolean;
 }
 
 type Reverting = Invocation<RevertFlags>;
@@ -115,7 +116,10 @@ async function checkedPlan(invocation: Reverting, task: Task, found: Revert, his
     );
   await checkSameEnsemble(task, history.archive, goal, live);
   history.hideProgress();
-  const plan = await planOf(found.against?.(live) ?? goal, live, flags.unchangedSince).catch((error: unknown) => {
+  const wanted = { ...(found.against?.(live) ?? goal), allowsOtherReaders: flags.allowOtherReaders };
+  const plan = await planOf(wanted, live, flags.unchangedSince).catch((error: unknown) => {
+    if (error instanceof OtherReadersError)
+      error.message += '\n--allow-other-readers writes the earlier values under the present ACLs';
     if (error instanceof HistoryError && found.isUndo === true) {
       const command = suggested(
         invocation,

@@ -3,6 +3,7 @@ import { globalsOf } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
 import { parseZxid } from '../../lib/data-files.ts';
 import { examples } from '../../lib/verb.ts';
+import { addReadersOption } from '../../transfer/acl-options.ts';
 import { addCounterOptions } from '../../transfer/counter-options.ts';
 import { addSourceOptions } from './options.ts';
 import type { RevertFlags } from './revert.ts';
@@ -18,7 +19,7 @@ export function registerUndo(program: Command, context: Context): void {
       (await import('./goals.ts')).undo({ flags, globals: globalsOf(command), context }, zxid),
     );
   examples(
-    addSourceOptions(addCounterOptions(command)),
+    addSourceOptions(addCounterOptions(addReadersOption(command))),
     'undo 0x1f --dry-run',
     'undo 0x1f',
     'undo 0x1f --data-dir /var/lib/zookeeper',

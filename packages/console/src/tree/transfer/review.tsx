@@ -3,10 +3,10 @@
 import type { SubtreeChange } from '@corral/api';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { api } from '../../api/client.ts';
+import { ApiError, api } from '../../api/client.ts';
 import { formatCount } from '../../format.ts';
 import { go, linkWith } from '../../router.ts';
-import { t } from '../../strings/transfer.ts';
+import { readerChoices, t } from '../../strings/transfer.ts';
 import { t as tree } from '../../strings/tree.ts';
 import { FormDialog } from '../../ui/dialog.tsx';
 import { Field, Notice } from '../../ui/layout.tsx';
@@ -30,12 +30,38 @@ interface ReviewProps {
   readonly onClose: () => void;
 }
 
+type ReaderChoice = keyof typeof readerChoices;
+
+interface ReadersProps {
+  readonly error: unknown;
+  readonly choice: ReaderChoice;
+  readonly onChange: (choice: ReaderChoice) => void;
+}
+
+/** Appears once a plan has stopped for protected values. The error lists them. */
+function OtherReaders({ error, choice, onChange }: ReadersProps) {
+  const option = error instanceof ApiError ? error.problem.option : undefined;
+  if (choice === '' && option !== 'replaceAcls' && option !== 'allowOtherReaders') return null;
+  const isOffered = (one: string) => one !== 'replaceAcls' || one === option || one === choice;
+  return (
+    <Field label={t.otherReaders}>
+      <select value={choice} onChange={(event) => onChange(event.currentTarget.value as ReaderChoice)}>
+        {Object.entries(readerChoices).map(([one, text]) => isOffered(one) && <option value={one}>{text}</option>)}
+      </select>
+    </Field>
+  );
+}
+
 export function Review({ title, change: chosen, next, confirmation, alternative, onBack, onClose }: ReviewProps) {
   const [failures, setFailures] = useState(0);
   const [typed, setTyped] = useState('');
   const [largeCounters, setLargeCounters] = useState<LargeCounters>(undefined);
-  const change = { ...chosen, ...(largeCounters && { largeCounters }) };
-  const plan = useLoad((signal) => api('POST /subtree/plan', { body: { change } }, signal), [failures, largeCounters]);
+  const [readers, setReaders] = useState<ReaderChoice>('');
+  const change = { ...chosen, ...(largeCounters && { largeCounters }), ...(readers && { [readers]: true }) };
+  const plan = useLoad(
+    (signal) => api('POST /subtree/plan', { body: { change } }, signal),
+    [failures, largeCounters, readers],
+  );
   const apply = async () => {
     try {
       await api('POST /subtree/apply', { body: { change, plan: plan.value!.id } });
@@ -68,6 +94,7 @@ export function Review({ title, change: chosen, next, confirmation, alternative,
           </>
         )}
       </Loaded>
+      <OtherReaders error={plan.error} choice={readers} onChange={setReaders} />
       <PlanCheck {...{ plan, largeCounters }} onChange={setLargeCounters} />
       {(failures > 0 || plan.error !== undefined) && alternative}
       {confirmation && (

@@ -34,6 +34,10 @@ export class AccessGuard {
     return !this.guardsReads || this.#allows(this.#state.access.rules, identities, mask, path);
   }
 
+  audienceOf(path: string): string | undefined {
+    return this.#state.access.rules?.audienceOf(path);
+  }
+
   mayWrite(identities: readonly Identity[], path: string, mask: number): boolean {
     return this.#allows(this.#proposed, identities, mask, path);
   }

@@ -1,7 +1,7 @@
 // Read operations, served directly from the tree. The path is looked up from the request's bytes, so an ordinary read
 // allocates no string and no object.
 
-import { decodeText, errorCodes, perms, records } from '@corral/protocol';
+import { asksForDetails, decodeText, errorCodes, perms, records, writeDetails } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
 import { watchKinds } from '../../watches/watch-table.ts';
 import type { Identity } from '../../acl/schemes.ts';
@@ -175,7 +175,15 @@ function shareData(request: Request, node: number): void {
 export function getAcl(request: Request): void {
   const { body, ctx } = request;
   const { start, end, isNull } = pathField(body);
-  const node = readable(request, start, end, isNull, perms.read | perms.admin);
+  const mask = perms.read | perms.admin;
+  const detailed = !isNull && asksForDetails(body) ? decodeText(body.bytes, start, end) : undefined;
+  if (
+    detailed !== undefined &&
+    ctx.tree.findBytes(body.bytes, start, end) < 0 &&
+    !isForbidden(request, start, end, mask)
+  )
+    return describeMissing(request, detailed);
+  const node = readable(request, start, end, isNull, mask);
   if (node < 0) return;
   const frame = begin(request);
   const out = request.connection.link.out;
@@ -187,6 +195,21 @@ export function getAcl(request: Request): void {
     w.text(acl.id.id);
   });
   ctx.tree.writeStat(node, out);
+  if (detailed !== undefined) {
+    const kind = ctx.tree.kind(node);
+    const ttlMs = kind === 'ttl' ? ctx.tree.ttlMs(node) : 0;
+    writeDetails(out, { kind, ttlMs, audience: ctx.access.audienceOf(detailed) });
+  }
+  done(request, frame);
+}
+
+/** The details follow an empty ACL and a Stat of zeros. */
+function describeMissing(request: Request, path: string): void {
+  const frame = begin(request);
+  const { out } = request.connection.link;
+  out.int(0);
+  out.raw(new Uint8Array(records.statBytes));
+  writeDetails(out, { kind: 'missing', ttlMs: 0, audience: request.ctx.access.audienceOf(path) });
   done(request, frame);
 }
 

@@ -41,6 +41,7 @@ interface Candidate extends Counter {
 }
 
 const numbersMax = { copy: 1000, other: 100_000 };
+const lift = '--large-counters advance raises it nevertheless';
 
 export class Advances {
   /** By path. A counter of the plan that has none is left out. */
@@ -63,7 +64,7 @@ export class Advances {
     this.#spare = { numbers, short: shortNumbers, bytes: to.packing.bytesMax / 2 };
   }
 
-  /** Throws if a counter that is not optional cannot come back. `creates` counts the planned children by parent. */
+  /** Throws if a counter cannot come back. `creates` counts the planned children by parent. */
   async choose(creates: ReadonlyMap<string, number>): Promise<Warning[]> {
     const counted: Candidate[] = [];
     await inTurns(this.#options.counters === false ? [] : this.#plan.counters, async ([path, counter]) => {
@@ -109,7 +110,7 @@ export class Advances {
       this.#use(one, 'short');
     } else if (one.isOptional && live !== undefined && !holdOf(live.acl) && spare.numbers !== Infinity) {
       // It is not worth locking out the clients of a node that is in use.
-      return void this.#notes.counterLarge.push(path);
+      return this.#omit(one, 'TooLarge', `${numbers} numbers would block other clients' creates; ${lift}`);
     } else if (this.#to.rights.mayAddKey && (await this.#mayHold(path))) {
       return this.#use(one, 'closed');
     } else if (live !== undefined && isWithinLimit) {
@@ -127,9 +128,10 @@ export class Advances {
     this.chosen.set(path, { from, to: next, method });
   }
 
-  #omit({ path, numbers, isOptional }: Candidate, code: ErrorCode | 'TooLarge', why: string): void {
+  #omit({ path, numbers }: Candidate, code: ErrorCode | 'TooLarge', why: string): void {
     if (numbers === 0 && this.#plan.goal.mode === 'copy') return void this.#notes.open.push(path);
-    if (isOptional || this.#options.largeCounters === 'skip')
+    // A node without sequential children may still issue ids, or be a queue that is empty just now.
+    if (this.#options.largeCounters === 'skip')
       return void this.#notes[code === 'TooLarge' ? 'counterLarge' : 'counterRefused'].push(path);
     const offer =
       '--large-counters skip omits such counters and --no-counters all, so used numbers may be issued again';

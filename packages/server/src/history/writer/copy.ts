@@ -5,12 +5,12 @@ import type { NodeState } from '../nodes.ts';
 import { numberOf } from './counters.ts';
 import { inTurns } from './goal.ts';
 import type { Goal, Target } from './goal.ts';
-import type { LiveNodes } from './live-tree.ts';
+import type { LiveNodes, LiveTree } from './live-tree.ts';
 import { isUnfilled, planOf } from './plan.ts';
 import type { Plan, Step } from './plan.ts';
 import { warningOf } from './warnings.ts';
 
-type Content = Pick<NodeState, 'data' | 'acl' | 'kind' | 'ttlMs'>;
+type Content = Pick<NodeState, 'data' | 'acl' | 'kind' | 'ttlMs' | 'audience' | 'hidesKind'>;
 
 export interface SourceNode extends Content {
   /** Relative to the root of the source. */
@@ -25,8 +25,8 @@ export interface CopyOptions {
   readonly existing: Pick<Target, 'only' | 'expected'>;
   /** False to omit the sequence counters. */
   readonly counters: boolean;
-  /** True if the source was read by a client: see `LiveTree.hidesTypes`. */
-  readonly hidesTypes?: boolean;
+  /** See `Goal.allowsOtherReaders`. */
+  readonly allowOtherReaders?: boolean | undefined;
   /** True to delete the nodes that the source lacks. */
   readonly prunes?: boolean;
   /** Called for each target, including implied parents. It may throw to limit the goal's size. */
@@ -35,9 +35,10 @@ export interface CopyOptions {
 
 const impliedParent: Content = { kind: 'persistent', ttlMs: 0, data: new Uint8Array(0), acl: openAcl };
 
-const stateOf = ({ kind, ttlMs, data, acl }: Content, sequence: number): NodeState => ({
+const stateOf = ({ kind, ttlMs, data, acl, audience }: Content, sequence: number): NodeState => ({
   data,
   acl,
+  audience,
   kind,
   ttlMs,
   sequence,
@@ -49,11 +50,13 @@ const stateOf = ({ kind, ttlMs, data, acl }: Content, sequence: number): NodeSta
   children: 0,
 });
 
-export async function goalOfCopy(nodes: readonly SourceNode[], options: CopyOptions): Promise<Goal> {
+export async function goalOfCopy(tree: LiveTree, nodes: readonly SourceNode[], options: CopyOptions): Promise<Goal> {
   const { to, existing, counters, onTarget } = options;
   const targets = new Map<string, Target>();
+  const ruled: string[] = [];
   await inTurns(nodes, (node) => {
     const path = absolutePath(to, node.path);
+    if (node.audience !== undefined) ruled.push(path);
     onTarget?.(path);
     targets.set(path, { node: stateOf(node, counters ? (node.sequence ?? 0) : 0), ...existing });
   });
@@ -68,10 +71,12 @@ export async function goalOfCopy(nodes: readonly SourceNode[], options: CopyOpti
     targets.set(parent, { node: stateOf(impliedParent, 0), only: 'existence' });
   });
   const warnings = [
-    ...warningOf('types', options.hidesTypes ? [to] : []),
+    ...warningOf('types', nodes.some(({ hidesKind }) => hidesKind) ? [to] : []),
     ...warningOf('counterUnknown', [...uncounted]),
   ];
-  return { at: 0, mode: 'copy', targets, warnings, top: to, prunes: options.prunes === true ? to : undefined };
+  const audiences = new Map((await tree.audiences(ruled)).map((audience, at) => [ruled[at], audience]));
+  const [prunes, allowsOtherReaders] = [options.prunes === true ? to : undefined, options.allowOtherReaders];
+  return { at: 0, mode: 'copy', targets, warnings, top: to, prunes, audiences, allowsOtherReaders };
 }
 
 /** An import or sync never changes the data or ACL of the root, and never deletes it. */

@@ -7,7 +7,7 @@ import type { Goal } from './goal.ts';
 export interface Counter {
   /** The lowest number that the next sequential child may get. */
   readonly next: number;
-  /** True if a copy creates no child with a lower number. The node is then copied even if its counter cannot be. */
+  /** True if a copy creates no child with a lower number. It then has to be right only in the end. */
   readonly isOptional: boolean;
 }
 

@@ -58,6 +58,10 @@ export interface Goal {
    * so that a failure loses nothing. A move is a copy in one transaction. Only `delete` removes ephemeral nodes.
    */
   readonly mode?: 'copy' | 'move' | 'delete';
+  /** The audiences at the paths of those targets that have one: see readers.ts. */
+  readonly audiences?: ReadonlyMap<string, string | undefined>;
+  /** True if the user has chosen to write protected values under other ACLs or access rules. */
+  readonly allowsOtherReaders?: boolean | undefined;
   /** Warnings about the source. They apply if the plan creates a node. */
   readonly warnings?: readonly Warning[];
   /** What the user can do if other clients' changes are in the way. */

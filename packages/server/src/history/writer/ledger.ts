@@ -55,7 +55,12 @@ export class Ledger {
   conflict(operation: Pick<Operation, 'op' | 'path' | 'sequence'>, now: NodeStat | undefined): string | undefined {
     const { op, sequence = Infinity } = operation;
     const known = this.get(subjectOf(operation));
-    if (known === undefined || now === unreadable) return undefined;
+    if (known === undefined) return undefined;
+    // Unless this run has locked itself out, the value would get an ACL that the plan has not seen.
+    if (now === unreadable)
+      return op === 'setData' && known !== unreadable && !this.#changed.has(operation.path)
+        ? 'has a newer ACL'
+        : undefined;
     if (now === undefined) return 'has been deleted';
     if (known === unreadable) return undefined;
     if (now.czxid !== known.czxid) return 'was deleted and created again';

@@ -36,8 +36,8 @@ export interface LiveTree {
   identities(): Promise<readonly Acl['id'][]>;
   /** A session that has the writer's key too, and that nobody else uses. */
   withKey(key: Key): Promise<KeyedSession>;
-  /** True if container and TTL nodes are read as persistent, as by every client. */
-  readonly hidesTypes: boolean;
+  /** The audience of each path, even of a missing node. Undefined also if the server does not tell it. */
+  audiences(paths: readonly string[]): Promise<(string | undefined)[]>;
   /** Aborts when the user stops the process. It is called only by a run that must clean up first. */
   readonly interrupted?: () => AbortSignal;
   /** Called for each transaction, whether or not it commits. */

@@ -44,6 +44,8 @@ import {
 import type { Goal, Target } from './goal.ts';
 import { unreadable } from './live-tree.ts';
 import type { LiveNodes } from './live-tree.ts';
+import { refuseOtherReaders } from './readers.ts';
+import { sparingRecipes } from './recipes.ts';
 import { withoutHolds } from './unfinished.ts';
 
 export { isUnfilled, opsFor };
@@ -81,10 +83,13 @@ interface Inputs {
   readonly unchangedSince: number;
 }
 
-/** Throws HistoryError if a step would overwrite an unexpected state, or data written after `unchangedSince`. */
+/**
+ * Throws HistoryError if a step would overwrite an unexpected state or data written after `unchangedSince`, or would show
+ * a protected value to other clients.
+ */
 export async function planOf(wanted: Goal, live: LiveNodes, unchangedSince = Infinity): Promise<Plan> {
   // The source of the goal may have holds too. They are not copied.
-  const goal = await withoutHolds(wanted);
+  const goal = await sparingRecipes(await withoutHolds(wanted), live);
   const inputs: Inputs = { goal, live, unchangedSince };
 
   // Sorted paths have parents first, and the items of a queue in their order.
@@ -101,6 +106,8 @@ export async function planOf(wanted: Goal, live: LiveNodes, unchangedSince = Inf
     const problem = `later changes are in the way: ${listText(conflicts)}; nothing was changed`;
     throw new HistoryError('conflict', withAdvice(problem, goal));
   }
+
+  await refuseOtherReaders(goal, writes.steps);
 
   // A restore deletes first, to make room under a quota. A copy deletes last, so that a failure loses nothing.
   const steps = isRestore(goal)

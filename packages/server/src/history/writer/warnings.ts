@@ -4,7 +4,8 @@ import { listText } from './goal.ts';
 import type { Warning } from './goal.ts';
 
 const texts: Readonly<Record<Warning['reason'], (paths: string) => string>> = {
-  types: (paths) => `any TTL or container node becomes persistent in ${paths}: servers hide these types from clients`,
+  types: (paths) =>
+    `any TTL or container node becomes persistent in ${paths}: a sync omits these types, and a server may hide them from clients`,
   counterUnknown: (paths) =>
     `the source has no sequence counter for ${paths}; if the numbered children are sequential, their numbers may be issued again`,
   counterLarge: (paths) =>

@@ -3,6 +3,7 @@
 import { ProblemError } from '@corral/api';
 import type { SubtreeChange } from '@corral/api';
 import { HistoryError } from '../../../history/archive.ts';
+import { OtherReadersError } from '../../../history/writer/readers.ts';
 import { Turns } from '../../../util/turns.ts';
 import type { TreeCall, TreeHandlers } from '../context/call.ts';
 import { applyForCaller, stepsJson } from '../operations/plans.ts';
@@ -14,6 +15,15 @@ import { refusalFor } from '../web/callers.ts';
 
 /** Each request holds its subtree in memory, so one runs and the others wait. */
 const requestsMax = 2;
+
+const readersProblem = ({ message, isOnlyAcls }: OtherReadersError): ProblemError =>
+  new ProblemError(
+    'Conflict',
+    `${message}. Choose ${isOnlyAcls ? 'to replace the ACLs, or ' : ''}to allow other readers`,
+    {
+      option: isOnlyAcls ? 'replaceAcls' : 'allowOtherReaders',
+    },
+  );
 
 function limiter(what: string) {
   const limit = new RequestLimit(requestsMax, what);
@@ -29,6 +39,7 @@ function limiter(what: string) {
     try {
       return await limit.run(call.caller.account(), inTurn, change?.action === 'import');
     } catch (error) {
+      if (error instanceof OtherReadersError) throw readersProblem(error);
       throw error instanceof HistoryError ? new ProblemError('Conflict', error.message) : error;
     }
   };

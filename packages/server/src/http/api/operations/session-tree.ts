@@ -29,11 +29,13 @@ export function sessionTree(call: Call, bytesMax: number): LiveTree {
         `the subtree exceeds ${byteText(bytesMax)}; use the CLI, which has no such limit`,
       );
   };
+  const audienceOf = (path: string): string | undefined => host.engine.inspect().access.audienceOf(path);
   const read = async (paths: readonly string[]): Promise<(NodeState | undefined)[]> => {
     const [{ tree }, access] = [host.engine.inspect(), new PastAccess(call)];
     const nodes: (NodeState | undefined)[] = [];
     await inTurns(paths, (path) => {
-      const node = nodeAt(tree, path);
+      const [stored, audience] = [nodeAt(tree, path), audienceOf(path)];
+      const node = stored === undefined || audience === undefined ? stored : { ...stored, audience };
       spend(node === undefined ? 0 : path.length + (node.data?.length ?? 0));
       nodes.push(node === undefined || access.mayReadNow(path) ? node : unreadable);
     });
@@ -66,7 +68,11 @@ export function sessionTree(call: Call, bytesMax: number): LiveTree {
       const own = new Session(call, { address, isSecure, identities, name: 'http-api' }, () => undefined);
       return Promise.resolve({ send: senderOf(own), close: () => own.close() });
     },
-    hidesTypes: false,
+    async audiences(paths) {
+      const found: (string | undefined)[] = [];
+      await inTurns(paths, (path) => void found.push(audienceOf(path)));
+      return found;
+    },
     accepts: (size) => Promise.resolve(size <= host.options.frameBytesMax),
     identities: () => Promise.resolve(caller.identities),
     error: writerErrors(() => 'log in as a user who has the permission'),

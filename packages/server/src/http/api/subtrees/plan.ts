@@ -51,13 +51,18 @@ function budget(): (path: string) => void {
 }
 
 async function planCopy(nodes: SourceNode[], change: Change<'import' | 'copy'>, call: TreeCall): Promise<Plan> {
-  const only = change.existing === 'skip' ? 'existence' : 'content';
-  const hidesTypes = change.action === 'copy' && call.tree.live(memoryMax).hidesTypes;
-  const goal = sparingRoot(await goalOfCopy(nodes, { ...change, hidesTypes, existing: { only }, onTarget: budget() }));
+  if (change.replaceAcls && (!change.acl || change.existing === 'skip'))
+    throw new ProblemError(
+      'BadRequest',
+      '`replaceAcls` needs `acl`, and cannot be combined with skipping existing nodes',
+    );
+  const only = change.existing === 'skip' ? 'existence' : change.replaceAcls ? undefined : 'content';
+  const options = { ...change, existing: { only }, onTarget: budget() } as const;
+  const goal = sparingRoot(await goalOfCopy(call.tree.live(memoryMax), nodes, options));
   const live = await readLive(call.tree.live(memoryMax), goal);
   // The plan would reveal whether a guess equals the hidden data.
   await inTurns(live.keys(), (path) => {
-    if (goal.targets.get(path)!.only === 'content' && call.isMasked(path)) throw maskedData(path);
+    if (goal.targets.get(path)!.only !== 'existence' && call.isMasked(path)) throw maskedData(path);
   });
   const plan = await planOf(goal, live);
   const conflicts = change.existing === 'fail' ? plan.steps.filter(overwrites).map(({ path }) => path) : [];
@@ -83,8 +88,8 @@ async function readMoved(change: Change<'move'>, call: TreeCall): ReturnType<typ
 async function planMove(tops: readonly string[], change: Change<'move'>, call: TreeCall): Promise<Plan> {
   const { nodes, skipped, live: source } = await readMoved(change, call);
   if (skipped.length > 0) throw new ProblemError('Conflict', `${skipped[0].path} is ephemeral and cannot be moved`);
-  const { hidesTypes } = call.tree.live(memoryMax);
-  const goal = await goalOfCopy(nodes, { ...change, hidesTypes, existing: { expected: null }, onTarget: budget() });
+  const options = { ...change, existing: { expected: null }, onTarget: budget() };
+  const goal = await goalOfCopy(call.tree.live(memoryMax), nodes, options);
   const live = await readVisible(call.tree.live(memoryMax), goal);
   const taken = tops.map((top) => absolutePath(change.to, below(change.path, top))).find((path) => live.has(path));
   if (taken !== undefined) throw new ProblemError('NodeExists', `${taken} exists, and a move replaces nothing`);

@@ -81,20 +81,22 @@ export async function readSource(
   await inTurns([...live.keys()].sort(), async (path) => {
     call.signal.throwIfAborted();
     if (live.get(path) === unreadable) return void denied.push(path);
-    const { kind, ttlMs, data, sequence, acl: stored } = live.get(path)!;
+    const { kind, ttlMs, data, sequence, acl: stored, audience, hidesKind = false } = live.get(path)!;
     if (kind === 'ephemeral') return void skipped.push({ path, reason: 'ephemeral' });
     if (call.isMasked(path)) throw maskedData(path);
-    let acl = selection.acl ? stored : openAcl;
+    const acl = selection.acl ? writable(stored, path) : openAcl;
     // A server's own tree has the hashes even if the caller may not see them.
-    if (acl.some(({ id }) => id.scheme === 'digest')) acl = writable(aclOf((await call.tree.acl(path)).acl), path);
-    nodes.push({ path: below(selection.path, path), kind, ttlMs, data, acl, sequence });
+    if (acl.some(({ id }) => id.scheme === 'digest')) writable(aclOf((await call.tree.acl(path)).acl), path);
+    const protection = { acl, audience: selection.acl ? audience : undefined };
+    nodes.push({ path: below(selection.path, path), kind, ttlMs, hidesKind, data, sequence, ...protection });
   });
   return { live, nodes, skipped, denied };
 }
 
 export async function exportOf(request: Export, call: TreeCall): Promise<RouteOutput<'POST /subtree/export'>> {
   const { nodes, skipped, denied } = await readSource(request, call);
-  const rowOf = async ({ path, kind, ttlMs, data: bytes, acl, sequence }: SourceNode): Promise<ExportedNode> => {
+  const rowOf = async (node: SourceNode): Promise<ExportedNode> => {
+    const { path, kind, ttlMs, data: bytes, acl, audience, sequence } = node;
     const stat = await call.tree.peek(absolutePath(request.path, path));
     const { data, encoding } = contentJson(bytes, false);
     return {
@@ -104,6 +106,7 @@ export async function exportOf(request: Export, call: TreeCall): Promise<RouteOu
       data,
       encoding,
       acl: acl.map(aclEntryJson),
+      ...(audience !== undefined && { audience }),
       ...(stat && { ctime: new Date(stat.ctime).toISOString() }),
       ...(request.counters && { sequence }),
     };
@@ -137,7 +140,8 @@ export async function importedNodes(
     if (nodes.has(path)) throw new ProblemError('BadRequest', `${name}: its path appears twice`);
     if ((kind === 'ttl') !== ttl > 0) throw new ProblemError('BadRequest', `${name}: ttl and the type ttl go together`);
     const acl = keeps.acl && row.acl ? writable(aclOf(row.acl), path || '/') : openAcl;
-    nodes.set(path, { path, kind, ttlMs: ttl, data: bytesOf(row), acl, sequence });
+    const audience = keeps.acl ? row.audience : undefined;
+    nodes.set(path, { path, kind, ttlMs: ttl, data: bytesOf(row), acl, audience, sequence });
   });
   return [...nodes.values()];
 }
