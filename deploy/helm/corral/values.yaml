@@ -19,6 +19,7 @@ scaling:
 rollout:
   gracePeriodSeconds: 86400
   repair: false
+newEnsemble: false
 requireExistingData: false
 
 tickTime: 2000

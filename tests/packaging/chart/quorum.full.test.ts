@@ -96,12 +96,16 @@ test('rendered manifests install, scale and update without hooks', async () => {
     const objects = all.filter(({ kind }) => withSecrets || kind !== 'Secret');
     await release.api.kubectl(['apply', '-f', '-'], objects.map((one) => JSON.stringify(one)).join('\n'));
   };
-  await apply({}, true);
-  await release.verify(3);
+  await step('empty pods start an ensemble only when told to', async () => {
+    await apply({}, true);
+    await release.expectNoService(0, 1, 2);
+    await apply({ newEnsemble: true });
+    await release.verify(3);
+  });
   await step('new pods join once the pod that was down is back', async () => {
     await release.stop([0]);
     await release.keeping(2, async () => {
-      await apply({ replicaCount: 5, requireExistingData: true });
+      await apply({ replicaCount: 5 });
       await until(async () => (await release.pod(3)).log.length > 0);
       await release.start([0]);
       await release.ready(5);

@@ -51,3 +51,20 @@ test('a release keeps its writes and sessions when pods are replaced', async () 
     await release.verify(3);
   });
 });
+
+test.for([1, 3])('%i pods that have lost all volumes start an empty ensemble only when told to', async (count) => {
+  const release = await Release.prepare();
+  const all = Array.from({ length: count }, (_, ordinal) => ordinal);
+  await release.upgrade({ replicaCount: count, ...timing });
+  await step('they restart with their volumes', async () => {
+    await release.stop(all, 'SIGKILL');
+    await release.start(all);
+    await release.verify(count);
+  });
+  await release.stop(all, 'SIGKILL');
+  for (const ordinal of all) release.emptyVolume(ordinal);
+  await release.start(all);
+  await release.expectNoService(...all);
+  await release.upgrade({ newEnsemble: true });
+  await release.ready(count);
+});

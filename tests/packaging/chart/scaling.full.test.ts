@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { step } from '../../harness/fixtures.ts';
+import { render } from './helm.ts';
 import { Release, timing } from './release.ts';
 
 test('a release grows and shrinks while clients write', async () => {
@@ -54,6 +55,9 @@ test('a release grows and shrinks while clients write', async () => {
 test('pods that start with member lists of 3 and of 5 form an ensemble only when the lists agree', async () => {
   const release = await Release.prepare();
   release.kubelet.unschedulable.add('corral-2');
+  // Without hooks, Helm writes no Secrets.
+  for (const secret of (await render({})).filter(({ kind }) => kind === 'Secret'))
+    await release.api.call('POST', 'secrets', secret);
   await release.apply({ replicaCount: 3, ...timing }, '--no-hooks');
   await release.expectNoService(0, 1);
   release.kubelet.stale.files = true;

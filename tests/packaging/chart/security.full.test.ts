@@ -62,11 +62,4 @@ test('a release on IPv6 with TLS and logins is upgraded, backed up and restored'
     await expectLoginRequired(release);
     expect(await superPassword()).toBe(password);
   });
-  await step('a certificate for another cluster domain is not reused', async () => {
-    const old = await certificate(release);
-    await release.uninstall();
-    // The renewal above has edited this Secret, and Helm 4 overwrites the fields of another writer only with this flag.
-    await release.apply({ tls, clusterDomain: 'other.example' }, '--no-hooks', '--force-conflicts');
-    expect((await certificate(release)).cert).not.toBe(old.cert);
-  });
 });

@@ -51,6 +51,7 @@ const refused = {
   'a user who is named twice': ['auth.client.enabled=true,auth.client.serverUsers=a\\,a', 'a user twice'],
   'a password beside a Secret': ['auth.super.password=x,auth.super.existingSecret=y', 'not both'],
   'a password for disabled authentication': ['auth.quorum.learnerPassword=x', 'not enabled'],
+  'a new ensemble that needs data': ['newEnsemble=true,requireExistingData=true', 'contradict'],
   'a monitor without metrics': ['metrics.serviceMonitor.enabled=true', 'needs metrics.enabled'],
   'metrics on a port of the server': ['metrics.enabled=true,metrics.containerPort=3889', 'already uses port 3889'],
   'a backup without a place': ['backup.enabled=true', 'needs one place'],
@@ -87,7 +88,9 @@ test('the chart refuses a release name that no Service can have', async () => {
 });
 
 test('the values of a release without `rollout` render as the defaults, as --reuse-values needs', async () => {
-  expect(steady(await render({ rollout: null, requireExistingData: null }), appVersion)).toEqual(defaults);
+  expect(steady(await render({ rollout: null, newEnsemble: null, requireExistingData: null }), appVersion)).toEqual(
+    defaults,
+  );
 });
 
 const statefulSet = async (values: Values, ...flags: string[]): Promise<unknown> =>

@@ -7,6 +7,7 @@ single:
   pdb: { create: false }
   podAntiAffinityPreset: ''
 five:
+  newEnsemble: true
   replicaCount: 5
   pdb: { maxUnavailable: 2 }
   podAntiAffinityPreset: hard

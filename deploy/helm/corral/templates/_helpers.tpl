@@ -31,6 +31,11 @@ namespace: {{ $root.Release.Namespace | quote }}
 labels: {{- merge $own (slice . 2 | first | default dict) $root.Values.commonLabels | toYaml | nindent 2 }}
 {{- end }}
 
+{{/* Empty under Argo CD and `helm template`, where a lookup finds nothing, not even an empty list. */}}
+{{- define "corral.seesCluster" -}}
+{{ if lookup "v1" "Secret" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
 {{/* Takes the root and a number of pods. */}}
 {{- define "corral.members" -}}
 {{- $root := first . }}
@@ -51,15 +56,18 @@ syncLimit={{ int64 .syncLimit }}
 maxClientCnxns={{ int64 .maxClientCnxns }}
 maxSessionTimeout={{ int64 .maxSessionTimeout }}
 4lw.commands.whitelist={{ .fourlwCommandsWhitelist }}
-{{- /* An explicit count overrides the disk budget, so the default values set none. */}}
+{{- /* An explicit count overrides the disk budget, and an explicit interval purges Apache's files too. */}}
 {{- $snapshots := .autopurge.snapRetainCount | default 10 | int64 }}
 {{- $isHourly := eq (toString .autopurge.purgeInterval) "1" }}
-{{- if or .autopurge.snapRetainCount (not $isHourly) }}
+{{- $hasCount := or .autopurge.snapRetainCount (not $isHourly) }}
+{{- if $hasCount }}
 autopurge.snapRetainCount={{ $snapshots }}
 {{- end }}
+{{- if or $hasCount (contains "autopurge." (default "" .extraConfiguration)) }}
 autopurge.purgeInterval={{ kindIs "string" .autopurge.purgeInterval | ternary .autopurge.purgeInterval (int64 .autopurge.purgeInterval) }}
 {{- if and (eq $snapshots 10) $isHourly }}
 history.retainHours=24
+{{- end }}
 {{- end }}
 quorumListenOnAllIPs=true
 {{- if .tls.quorum.enabled }}
@@ -102,6 +110,42 @@ metricsProvider.httpPort={{ int64 .metrics.containerPort }}
 {{- end }}
 
 {{/*
+The annotations of a generated Secret. As a hook it is in no revision's manifest, so no rollback changes it. It is written
+after the shrink job, which needs the old password. The owner's annotations let an older chart adopt it.
+*/}}
+{{- define "corral.secretAnnotations" -}}
+helm.sh/resource-policy: keep
+{{- if include "corral.seesCluster" . }}
+helm.sh/hook: pre-install,pre-upgrade
+helm.sh/hook-weight: "1"
+meta.helm.sh/release-name: {{ quote .Release.Name }}
+meta.helm.sh/release-namespace: {{ quote .Release.Namespace }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a Secret. Without this annotation, Helm deletes one that the manifest of the previous revision has. */}}
+{{- define "corral.isKept" -}}
+{{ if eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep" }}true{{ end }}
+{{- end }}
+
+{{/* Takes the data of the Secret with the passwords. A hash of each login, by the value that can set it. */}}
+{{- define "corral.logins" -}}
+{{- $logins := dict }}
+{{- range $key, $value := dict "super-password" "auth.super.password" "quorum-learner-password" "auth.quorum.learnerPassword" }}
+{{- with get $ $key }}
+{{- $_ := set $logins (print $key ":" . | sha256sum) $value }}
+{{- end }}
+{{- end }}
+{{- $passwords := get . "server-password" | b64dec | splitList "," }}
+{{- range $at, $user := get . "server-users" | b64dec | splitList "," | compact }}
+{{- if lt $at (len $passwords) }}
+{{- $_ := set $logins (print $user ":" (index $passwords $at) | sha256sum) (print "auth.client.serverPasswords of " $user) }}
+{{- end }}
+{{- end }}
+{{- toJson $logins }}
+{{- end }}
+
+{{/*
 The volume for /etc/corral. Takes the root, and whether it is for a server. A hook mounts fewer files, and must be able to
 start before an upgrade has made the new Secrets.
 */}}
@@ -128,7 +172,12 @@ projected:
     {{- if and $isServer $auth.client.enabled }}
     - secret:
         name: {{ include "corral.secret" (list $root $auth.client "auth") }}
-        items: [{ key: server-password, path: client-passwords }]
+        items:
+          - { key: server-password, path: client-passwords }
+          {{- if not $auth.client.existingSecret }}
+          {{- /* Overrides the ConfigMap's list, which a rollback would put out of step with the passwords. */}}
+          - { key: server-users, path: client-users }
+          {{- end }}
     {{- end }}
     {{- if and $isServer $auth.quorum.enabled }}
     - secret:

@@ -3,6 +3,9 @@
 {{- if and (ge (int .replicaCount) 3) (ge (mul 2 .pdb.maxUnavailable) (int .replicaCount)) }}
 {{- fail "pdb.maxUnavailable would let a drain take the majority: keep it below half of replicaCount" }}
 {{- end }}
+{{- if and .newEnsemble .requireExistingData }}
+{{- fail "newEnsemble and requireExistingData contradict each other" }}
+{{- end }}
 {{- if lt (int .maxSessionTimeout) (mul 2 .tickTime) }}
 {{- fail "maxSessionTimeout must be at least twice tickTime" }}
 {{- end }}

@@ -4,8 +4,8 @@ ConfigMap/corral > data:
     - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
     - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
   founders > removed:
-    - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
     - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+    - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
 ConfigMap/corral-volumes > data > volumes > removed:
   - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
   - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181

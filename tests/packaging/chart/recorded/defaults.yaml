@@ -17,8 +17,6 @@ ConfigMap/corral:
       maxClientCnxns=60
       maxSessionTimeout=40000
       4lw.commands.whitelist=srvr, mntr, ruok
-      autopurge.purgeInterval=1
-      history.retainHours=24
       quorumListenOnAllIPs=true
       sslQuorum=true
       admin.portUnification=true
@@ -30,6 +28,7 @@ ConfigMap/corral:
       server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
       server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
       server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
 ConfigMap/corral-volumes:
   apiVersion: v1
   kind: ConfigMap

@@ -2,9 +2,7 @@ ConfigMap/corral > data:
   members > added:
     - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
     - server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181
-  founders > added:
-    - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
-    - server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181
+  founders > added: [ server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181 ]
 ConfigMap/corral-volumes > data > volumes > added:
   - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
   - server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181

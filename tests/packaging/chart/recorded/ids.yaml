@@ -11,7 +11,10 @@ ConfigMap/corral > data:
       - server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
       - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
       - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
-    added: [ server.11=corral-0.corral-headless.apps.svc.k8s.example:2888:3888;2181 ]
+      - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
+    added:
+      - server.11=corral-0.corral-headless.apps.svc.k8s.example:2888:3888;2181
+      - server.12=corral-1.corral-headless.apps.svc.k8s.example:2888:3888;2181
 ConfigMap/corral-volumes > data > volumes:
   removed:
     - server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181

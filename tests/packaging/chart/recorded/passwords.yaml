@@ -12,5 +12,7 @@ Secret/corral-auth > data:
   server-password: 'one,t"w: o'
   server-users: ann,bob
 StatefulSet/corral > spec > template > spec > volumes > config > projected > sources > added:
-  - { secret: { name: corral-auth, items: [ { key: server-password, path: client-passwords } ] } }
+  - secret:
+      name: corral-auth
+      items: [ { key: server-password, path: client-passwords }, { key: server-users, path: client-users } ]
   - { secret: { name: corral-auth, items: [ { key: quorum-learner-password, path: member-password } ] } }

@@ -5,8 +5,6 @@ ConfigMap/corral > data > zoo.cfg:
     - maxClientCnxns=60
     - maxSessionTimeout=40000
     - 4lw.commands.whitelist=srvr, mntr, ruok
-    - autopurge.purgeInterval=1
-    - history.retainHours=24
   added:
     - tickTime=1000
     - initLimit=30

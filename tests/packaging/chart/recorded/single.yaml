@@ -5,6 +5,7 @@ ConfigMap/corral > data:
   founders > removed:
     - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
     - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+    - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
 ConfigMap/corral-volumes: (gone)
 Job/corral-grow > spec > template > spec > containers > scale > args > removed:
   - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
