@@ -147,7 +147,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'ssl.ocsp': '通过 OCSP 检查证书是否已吊销。',
   'ssl.context.supplier.class': '提供密钥的 Java 类。',
   'ssl.allowReverseDnsLookup': '校验主机名时使用反向 DNS 解析。',
-  'client.certReload': 'ssl.* 的文件变化时自动重新加载，不影响已有连接。Apache 默认关闭。',
+  'client.certReload': 'ssl.* 的文件变化时自动重新加载，只断开已吊销证书的连接。Apache 默认关闭。',
   'netty.server.outstandingHandshake.limit':
     '未完成的客户端握手数上限；超出时中止握手最多的地址中最早的一个。0 或 -1 表示不限，Apache 默认不限。',
   'X509AuthenticationProvider.superUser': '超级用户证书的 Subject，格式同 corral certs inspect 的输出。',
@@ -157,7 +157,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'fips-mode': '只使用 FIPS 140 允许的算法。',
   sslQuorum: '成员之间的 quorum 端口和选主端口使用 TLS。',
   portUnification: '同时接受成员的 TLS 和明文连接，用于滚动升级。',
-  sslQuorumReloadCertFiles: 'ssl.quorum.* 的文件变化时自动重新加载，不影响已有连接。Apache 默认关闭。',
+  sslQuorumReloadCertFiles: 'ssl.quorum.* 的文件变化时自动重新加载，只断开已吊销证书的连接。Apache 默认关闭。',
   'session.passwords':
     'keyed：所有成员都运行 Corral 后，会话密码无法被推算。回退到 Apache 时如需保留会话，先以 either 重启所有服务器，再以 apache 重启。Apache 没有此项。',
   'sasl.usersFile': 'SASL DIGEST-MD5 的用户文件，由 corral users 生成，变化时自动重新加载。Apache 没有此项。',

@@ -164,7 +164,7 @@ export function tlsSettingsOf(config: Prefixed<TlsPrefix, TlsValues>, prefix: Tl
   return { ...(Object.fromEntries(entries) as TlsValues), prefix };
 }
 
-const reloads = 'when they change; open connections stay. Differs from Apache, where it is off.';
+const reloads = 'when they change; only the revoked are disconnected. Differs from Apache, where it is off.';
 
 export const tlsSettings = {
   ...prefixed('ssl'),
