@@ -1,6 +1,6 @@
 // Detects dead connections and sessions. The client pings after a third of the session timeout without sending, and
 // disconnects after two thirds without receiving. It treats the session as expired one full timeout after it sent the
-// last request that got a reply.
+// last request that got a reply. So it also pings while replies are late, as those behind a budget are.
 
 export class Liveness {
   #timeoutMs: number;
@@ -44,7 +44,8 @@ export class Liveness {
   }
 
   get pingAt(): number {
-    return this.#lastSent + this.#timeoutMs / 3;
+    const askedAt = Math.max(this.#confirmedAt, this.#pingsInFlight.at(-1) ?? 0);
+    return Math.min(this.#lastSent + this.#timeoutMs / 3, askedAt + this.#timeoutMs / 2);
   }
   get readTimeoutAt(): number {
     return this.#lastReceived + (this.#timeoutMs * 2) / 3;
