@@ -39,8 +39,8 @@ export const installC = (): Promise<void> => aptInstall(['zookeeper-bin', 'libzo
 
 export async function cProgram(file: string): Promise<Command> {
   await installC();
-  const binary = join(store, 'c-client');
-  await once('c-client', binary, [source(file)], () =>
+  const binary = join(store, `c-${basename(file, '.c')}`);
+  await once(basename(binary), binary, [source(file)], () =>
     run('gcc', ['-Wall', '-O1', '-DTHREADED', '-o', binary, source(file), '-lzookeeper_mt', '-lpthread']),
   );
   return [binary, []];

@@ -79,7 +79,8 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   'budget.perIdentity': '单个 digest、sasl 或 x509 身份每秒的请求数上限；0 表示不限。',
   'budget.bytesPerAddress': '单个地址每秒的请求和响应字节数上限；0 表示不限。Apache 没有此项。',
   'budget.bytesPerIdentity': '单个 digest、sasl 或 x509 身份每秒的请求和响应字节数上限；0 表示不限。Apache 没有此项。',
-  'budget.mode': '超出预算的请求是等待，还是返回 ThrottledOp；后者会使较旧的客户端出错。Apache 没有此项。',
+  'budget.mode':
+    '超出预算的请求是等待，还是以 ThrottledOp 失败。对每个请求计时的应用（如 Pulsar）请设为 refuse。Apache 没有此项。',
   'auth.failuresPerMinute':
     '单个地址每分钟允许的 SASL 密码和会话密码错误次数；超出后不再校验，直接断开。0 表示不限。Apache 没有此项。',
   largeRequestThreshold: '超过此大小的请求是大请求，受 largeRequestMaxBytes 限制；-1 表示不检查。',

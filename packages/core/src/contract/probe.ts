@@ -92,6 +92,7 @@ export type ClientRefusal =
   | 'keeperHandshake'
   | 'keeperOperation'
   | 'memory'
+  | 'silentBacklog'
   | 'backlog';
 
 export type RefusalFacts = Readonly<Record<string, string | number>>;

@@ -10,7 +10,7 @@ export interface Budgets {
   readonly perIdentity: number;
   readonly bytesPerAddress?: number;
   readonly bytesPerIdentity?: number;
-  /** What happens to a request above the budget. By default, it is refused. */
+  /** What happens to a request above the budget. By default, it waits. */
   readonly mode?: 'refuse' | 'delay';
 }
 
@@ -45,7 +45,7 @@ export class TenantBudgets {
 
   /** Usage so far still counts against a budget that stays the same, unless the mode changes. */
   configure(budgets: Budgets | undefined): void {
-    const delay = budgets?.mode === 'delay';
+    const delay = budgets?.mode !== 'refuse';
     const before = delay === this.delay ? this.#rows : [];
     this.#rows = kinds.flatMap((kind) => {
       const perSecond = budgets?.[kind.setting] ?? 0;

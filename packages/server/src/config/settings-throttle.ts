@@ -44,9 +44,9 @@ export const throttleSettings = {
   budgetMode: hot(
     property(
       'budget.mode',
-      word(['refuse', 'delay']),
-      'refuse',
-      'Whether a request above a budget waits, or is refused with ThrottledOp, which breaks older clients. Not in Apache.',
+      word(['delay', 'refuse']),
+      'delay',
+      'Whether a request above a budget waits, or fails with ThrottledOp. Set refuse for applications that time each request, such as Pulsar. Not in Apache.',
     ),
   ),
   authFailuresPerMinute: hot(

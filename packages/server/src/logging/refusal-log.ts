@@ -34,6 +34,10 @@ const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn',
   ],
   watches: ['warn', 'the watches of the reconnecting client exceed twice watchBytesMax or watchTotalBytesMax'],
   memory: ['warn', 'the unread replies or incomplete requests of the client use too much memory'],
+  silentBacklog: [
+    'warn',
+    'the client has been silent for most of its session timeout, and requests that a budget has delayed are left',
+  ],
   backlog: [
     'warn',
     `the unread replies of the client exceed ${limits.unreadBytesMax} bytes, or its thread's share of clientOutputBytesMax`,

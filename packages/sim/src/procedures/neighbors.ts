@@ -82,7 +82,7 @@ const writeInBulk: Neighbor = (operator, node) => {
     while (!client.isBusy) client.ask(set(bulk, `${operator.random.below(1000)}${value}`));
     // Writes only ever wait, be it for room or for a budget.
     const { at = since, error = 0 } = client.answers.at(-1) ?? {};
-    if (error !== 0 || client.isStopped || queue.now - at > writerSessionMs / 4)
+    if (error !== 0 || client.isStopped || queue.now - at > writerSessionMs / 2)
       auditor.ghost.fail(rules.noRequestIsDropped, `${client.user} had its last reply at ${at} ms, with code ${error}`);
   };
 };

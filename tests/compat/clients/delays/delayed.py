@@ -5,6 +5,7 @@ import threading
 import time
 
 from kazoo.client import KazooClient
+from kazoo.exceptions import ConnectionLoss, SessionExpiredError
 
 hosts, timeout_ms, run_ms, *loads = sys.argv[1:]
 answers = {load: [] for load in loads}
@@ -14,12 +15,19 @@ def say(line):
     os.write(1, f"{line}\n".encode())
 
 
+def count_answer(load, call):
+    if call.successful():
+        answers[load].append(1)
+    else:
+        say(f"{load} {'failed' if isinstance(call.exception, (ConnectionLoss, SessionExpiredError)) else 'refused'}")
+
+
 def run(zk, load):
     op, count, size = load.split(",")
     path, value = f"/{size}", bytes(int(size))
     for _ in range(int(count)):
         call = zk.set_async(path, value) if op == "set" else zk.get_async(path)
-        call.rawlink(lambda done: answers[load].append(1) if done.successful() else say(f"{load} failed"))
+        call.rawlink(lambda done: count_answer(load, done))
         if op == "wait":
             call.wait()
 

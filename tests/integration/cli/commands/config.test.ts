@@ -59,7 +59,7 @@ it('get shows values and what a change needs, but no secret', async () => {
     ['budget.perIdentity', 'hot', '0'],
     ['budget.bytesPerAddress', 'hot', '0'],
     ['budget.bytesPerIdentity', 'hot', '0'],
-    ['budget.mode', 'hot', 'refuse'],
+    ['budget.mode', 'hot', 'delay'],
     ['DigestAuthenticationProvider.superDigest', 'restart', '[secret]'],
   ]);
   expect((await anonymous('config get -o json')).out).not.toContain(digest);

@@ -16,7 +16,7 @@ const longSessions = { minSessionTimeout: timeoutMs, maxSessionTimeout: timeoutM
 
 const large = corralBesideServer({ ...longSessions, 'jute.maxbuffer': 10 << 20 });
 const usual = corralBesideServer({ ...longSessions, ...withAdmin });
-const limited = corralBesideServer({ 'budget.perAddress': 100 });
+const limited = corralBesideServer({ 'budget.perAddress': 100, 'budget.mode': 'refuse' });
 
 async function succeeds(corral: Corral, line: string, file = ''): Promise<string> {
   const options = line.startsWith('cli ') ? [] : ['--timeout', `${timeoutMs}ms`];

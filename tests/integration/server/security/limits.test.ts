@@ -19,7 +19,7 @@ function from(replica: MemoryReplica, address: string): TestClient {
 }
 
 it('a spent budget refuses in order, changes nothing, spares pings and other addresses, and comes back', () => {
-  const replica = replicaOf({ 'budget.perAddress': 2 });
+  const replica = replicaOf({ 'budget.perAddress': 2, 'budget.mode': 'refuse' });
   const greedy = replica.connect();
   for (let count = 0; count < 4; count++) greedy.submit('setData', write);
   greedy.submit('ping', undefined as never, -2);
@@ -31,7 +31,7 @@ it('a spent budget refuses in order, changes nothing, spares pings and other add
 });
 
 it('an invented identity adds no budget', () => {
-  const client = replicaOf({ 'budget.perIdentity': 1 }).connect();
+  const client = replicaOf({ 'budget.perIdentity': 1, 'budget.mode': 'refuse' }).connect();
   const codes = ['a:a', 'b:b'].map(
     (credential) => client.authenticate('digest', credential).err || client.exists('/').err,
   );
@@ -58,6 +58,7 @@ it('each limit has a metric that moves, and a line in the log', async () => {
     'admin.portUnification': true,
     'netty.server.outstandingHandshake.limit': 1,
     'budget.perAddress': 2,
+    'budget.mode': 'refuse',
     'auth.failuresPerMinute': 1,
     request_throttle_max_requests: 1,
   });

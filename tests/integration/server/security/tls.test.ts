@@ -305,6 +305,7 @@ it('the AdminServer takes a certificate as an identity', async () => {
     'admin.forceHttps': true,
     'admin.needClientAuth': true,
     'X509AuthenticationProvider.superUser': 'CN=alice',
+    'budget.mode': 'refuse',
   };
   await using running = await f.started({ ...f.adminPort, ...f.stores('ssl.quorum'), ...settings });
   const url = `${running.adminUrl}/commands/set_budgets?perAddress=1`;

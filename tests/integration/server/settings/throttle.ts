@@ -71,15 +71,18 @@ const isCutOff = on((replica) => {
   return client.isClosed;
 });
 
+const refusing = { 'budget.mode': 'refuse' };
+
 export const throttleProofs: Proofs = {
   budgetPerAddress: proof(
     { 0: 20, 12: 12 },
     on((replica) => answered(replica.connect()) + answered(replica.connect())),
+    refusing,
   ),
-  budgetPerIdentity: proof({ 0: [10, 10, 10], 12: [10, 2, 10] }, byIdentity),
+  budgetPerIdentity: proof({ 0: [10, 10, 10], 12: [10, 2, 10] }, byIdentity, refusing),
   // A request of `answered` and its reply count as 82 bytes. The one that exceeds the budget still passes.
-  budgetBytesPerAddress: proof({ 0: [10, 10, 10], 1000: [10, 3, 0] }, byIdentity),
-  budgetBytesPerIdentity: proof({ 0: [10, 10, 10], 1000: [10, 3, 10] }, byIdentity),
+  budgetBytesPerAddress: proof({ 0: [10, 10, 10], 1000: [10, 3, 0] }, byIdentity, refusing),
+  budgetBytesPerIdentity: proof({ 0: [10, 10, 10], 1000: [10, 3, 10] }, byIdentity, refusing),
   budgetMode: proof(
     { refuse: 2, delay: 5 },
     on((replica) => {

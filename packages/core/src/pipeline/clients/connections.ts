@@ -9,7 +9,7 @@ import type { Admission } from '../requests/admit.ts';
 import { answerSasl } from '../requests/auth.ts';
 import { lacksRoom, resumeReading } from '../requests/back-pressure.ts';
 import type { Load } from '../requests/back-pressure.ts';
-import { staysDelayed } from '../requests/delays.ts';
+import { delayEnds } from '../requests/delays.ts';
 import { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import type { SessionOwners } from '../connection/session-owners.ts';
@@ -72,6 +72,7 @@ export class Connections {
     if (isClosed || (ordering.kind === 'leading' && ordering.rejectsClients === true))
       return refuseClient(this.#ctx, connection, isClosed ? 'noLeader' : 'leaderServes');
     admission.receive(connection, bytes, start, end);
+    if (delayEnds(this.#ctx, connection)) this.#resume(connection); // its backlog may have filled its memory
     this.#makeRoom();
   }
 
@@ -82,6 +83,7 @@ export class Connections {
     this.#ctx.longReplies.sent(connection);
     // A client that reads replies is alive, even if its pings are still queued.
     if (hadToWait && connection.session !== undefined) this.#ctx.touchSession(connection.session);
+    if (hadToWait && connection.held !== undefined) connection.held.renewedAt = this.#ctx.now;
     if (connection.stalled === 'output') this.#resume(connection);
   }
 
@@ -174,8 +176,7 @@ export class Connections {
 
   /** Resumes the connections that need not wait for their budget any longer. */
   resumeDelayed(): void {
-    for (const connection of [...this.#ctx.stalled])
-      if (connection.stalled === 'budget' && !staysDelayed(this.#ctx, connection)) this.#resume(connection);
+    for (const connection of [...this.#ctx.stalled]) if (delayEnds(this.#ctx, connection)) this.#resume(connection);
   }
 
   /**

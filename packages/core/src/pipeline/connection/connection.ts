@@ -150,8 +150,10 @@ export class Connection {
   /** Bytes of an incomplete frame, or of requests that may not be handled yet. */
   stash: Uint8Array | undefined;
   stashLength = 0;
-  /** The bytes that follow those of `stash`. Set from the first time that the connection waits for its budget. */
+  /** The bytes that follow those of `stash`. Set from a wait for a budget until the connection is no longer stalled. */
   held: HeldInput | undefined;
+  /** The earliest time at which a wait for a budget is logged again. */
+  reportsDelayAt = -Infinity;
   /** When a request was last charged to a budget. */
   chargedAt: number | undefined;
   /** Set while a long reply is being sent. */

@@ -1,5 +1,8 @@
-// The requests of a connection that waits for its budget, as they came from the socket. They are kept in pieces, so that
-// taking a few from the front moves none of the others.
+// The backlog of a connection that has had to wait for its budget, as it came from the socket. It is kept in pieces, so
+// that taking a few requests from the front moves none of the others.
+
+import { opcodes } from '@corral/protocol';
+import { FrameScanner } from './frame-scanner.ts';
 
 /** Smaller pieces are joined, because each costs memory beyond its bytes. */
 const joinedBytesMax = 4096;
@@ -8,28 +11,45 @@ const pieceBytesMax = 65536;
 
 export class HeldInput {
   readonly #pieces: Uint8Array[] = [];
-  /** The size of all pieces. While it is above 0, the connection is stalled. */
+  readonly #scanner: FrameScanner;
+  /** The size of all pieces. */
   bytes = 0;
-  /** The socket is read while this is above 0, although the connection waits. It is renewed at `renewAt`. */
+  /** The pings in the backlog, and how many of them were answered ahead of their turn. */
+  #pings = 0;
+  #answeredPings = 0;
+  /** True if the backlog ends with a closeSession. */
+  closesSession = false;
+  /** When bytes last arrived. */
+  heardAt: number;
+  /** When the session was last renewed: by arriving bytes, or because the client has read from a full socket. */
+  renewedAt: number;
+  /** The socket is read while this is above 0, even if memory is short. It is replenished at `wantedAgainAt`. */
   wantedBytes = 0;
-  renewAt: number;
+  wantedAgainAt = 0;
 
-  constructor(renewAt: number) {
-    this.renewAt = renewAt;
+  /** bytes[start, end) begin with a frame, and are all that has arrived since. */
+  constructor(bytes: Uint8Array, start: number, end: number, xidBytes: number, now: number) {
+    this.heardAt = this.renewedAt = now;
+    this.#scanner = new FrameScanner(xidBytes, (opcode) => {
+      if (opcode === opcodes.ping) this.#pings++;
+      else if (opcode === opcodes.closeSession) this.closesSession = true;
+    });
+    this.#scanner.scan(bytes, start, end);
+    this.putBack(bytes, start, end);
   }
 
-  /** Counts bytes from the socket, and keeps a copy if earlier ones wait. Returns whether it has. */
-  receive(bytes: Uint8Array, start: number, end: number): boolean {
+  /** Keeps a copy of bytes from the socket. */
+  receive(bytes: Uint8Array, start: number, end: number, now: number): void {
+    this.heardAt = this.renewedAt = now;
     this.wantedBytes -= end - start;
-    if (this.bytes === 0) return false;
+    this.#scanner.scan(bytes, start, end);
     const pieces = this.#pieces;
-    const before = pieces.at(-1)!.length + end - start <= joinedBytesMax ? pieces.pop()! : undefined;
+    const before = (pieces.at(-1)?.length ?? Infinity) + end - start <= joinedBytesMax ? pieces.pop() : undefined;
     const piece = new Uint8Array((before?.length ?? 0) + end - start);
     if (before !== undefined) piece.set(before);
     piece.set(bytes.subarray(start, end), before?.length);
     pieces.push(piece);
     this.bytes += end - start;
-    return true;
   }
 
   /** Puts a copy of bytes[start, end) before all that waits. */
@@ -43,5 +63,20 @@ export class HeldInput {
     const piece = this.#pieces.shift();
     this.bytes -= piece?.length ?? 0;
     return piece;
+  }
+
+  /** Returns the number of pings that have no answer yet. The caller answers them. */
+  takeOpenPings(): number {
+    const open = this.#pings - this.#answeredPings;
+    this.#answeredPings = this.#pings;
+    return open;
+  }
+
+  /** Call when a ping's turn has come. Returns whether it has its answer already. */
+  passPing(): boolean {
+    this.#pings--;
+    if (this.#answeredPings === 0) return false;
+    this.#answeredPings--;
+    return true;
   }
 }

@@ -43,6 +43,9 @@ const reservedShareMax = 1 / 16;
 /** Input that waits for a budget has its own memory, of this size in relation to the limit on all other input. */
 const heldShareMax = 1 / 2;
 
+/** The rest of that memory takes what all sockets deliver before they are paused. */
+const freelyHeldShare = 3 / 4;
+
 export class ClientMemory {
   readonly #limits: MemoryLimits;
   readonly #input = new ByteCounts();
@@ -83,6 +86,11 @@ export class ClientMemory {
   /** True above a quarter of the input limit, which leaves room for each buffer to double once more. */
   get isInputScarce(): boolean {
     return exceeds(4 * this.inputBytes, this.#limits.inputTotalBytesMax);
+  }
+
+  /** True while the sockets of delayed connections may be read as fast as their clients send. */
+  get holdsFreely(): boolean {
+    return !exceeds(this.#held.total / heldShareMax / freelyHeldShare, this.#limits.inputTotalBytesMax);
   }
 
   /** Records the current size of a connection's input buffer. */

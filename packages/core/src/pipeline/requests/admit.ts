@@ -15,6 +15,7 @@ import {
   clientName,
   errorCodes,
   keeper,
+  opcodes,
   records,
   traceContext,
 } from '@corral/protocol';
@@ -29,7 +30,7 @@ import type { WideXids } from '../keeper-format/wide-xids.ts';
 import { isAdmitted } from './auth.ts';
 import { closesTooEarly, mustStall, receivedAhead } from './back-pressure.ts';
 import { receiveName } from './client-name.ts';
-import { delays } from './delays.ts';
+import { answerPings, delays, dropIfSilent } from './delays.ts';
 import { handlerByCode } from './handlers.ts';
 import type { Handler } from './handlers.ts';
 import { refusesFrame, refusesRequest, refusesSize } from './limits.ts';
@@ -75,9 +76,21 @@ export class Admission {
   /** Handles the complete frames in bytes[start, end) and keeps the rest. */
   receive(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
     if (!connection.isOpen) return;
-    if (connection.held?.receive(bytes, start, end) !== true) return this.#take(connection, bytes, start, end);
-    this.#ctx.memory.kept(connection);
-    receivedAhead(this.#ctx, connection);
+    if (connection.held === undefined) {
+      this.#take(connection, bytes, start, end);
+      if (connection.stalled === 'output' && connection.isOpen) receivedAhead(this.#ctx, connection);
+    } else {
+      connection.held.receive(bytes, start, end, this.#ctx.now);
+      this.#ctx.memory.kept(connection);
+      receivedAhead(this.#ctx, connection);
+    }
+    this.#answerHeldPings(connection);
+  }
+
+  /** During a handover, the server cannot tell that the session is alive. */
+  #answerHeldPings(connection: Connection): void {
+    const { held } = connection;
+    if (held !== undefined && connection.isOpen && !this.#next.isHeld) answerPings(this.#ctx, connection, held);
   }
 
   #take(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
@@ -90,19 +103,19 @@ export class Admission {
       if (!connection.isOpen || (consumed === end && connection.held === undefined)) return;
       if (consumed < end) connection.keep(bytes, consumed, end, this.#bufferPool);
     }
-    if (!connection.isOpen) return;
-    this.#ctx.memory.kept(connection);
-    if (connection.stalled === 'output') receivedAhead(this.#ctx, connection);
+    if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
 
   /** Resumes a connection: runs its queued requests, then those in its stash, then those that a budget held back. */
   resume(connection: Connection): void {
+    if (connection.held !== undefined && connection.isOpen) dropIfSilent(this.#ctx, connection, connection.held);
     this.#resumeStash(connection);
-    while (connection.stalled === 'no' && connection.isOpen) {
-      const piece = connection.held?.take();
-      if (piece === undefined) return;
-      this.#take(connection, piece, 0, piece.length);
+    while (connection.held !== undefined && connection.stalled === 'no' && connection.isOpen) {
+      const piece = connection.held.take();
+      if (piece === undefined) connection.held = undefined;
+      else this.#take(connection, piece, 0, piece.length);
     }
+    this.#answerHeldPings(connection);
   }
 
   #resumeStash(connection: Connection): void {
@@ -202,11 +215,14 @@ export class Admission {
     // Authentication comes before the checks that depend on it, and waits for no other request.
     if (handler?.kind === 'immediate') return handler.run(ctx, connection, xid, body);
 
-    // Anything else keeps the session alive, even if it is refused.
-    if (connection.session !== undefined) ctx.touchSession(connection.session);
+    // Anything else keeps the session alive, even if it is refused. A delayed request did so when it arrived.
+    const { session, held } = connection;
+    if (session !== undefined && held === undefined) ctx.touchSession(session);
     ctx.host.probe?.sessions?.received(connection.id, opcode, ctx);
     if (xid > 0) connection.lastXid = xid;
     if (!isAdmitted(ctx, connection)) return refuseUnauthenticated(ctx, connection, xid);
+
+    if (opcode === opcodes.ping && held?.passPing() === true) return;
 
     // Two kinds of frames only look like requests. A trace context gets no reply. A client's name gets NoNode.
     if (connection.sendsContext && opcode === traceContext.opcode) {

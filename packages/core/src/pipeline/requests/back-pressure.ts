@@ -11,6 +11,13 @@ const scarceOutputBytesMax = 65536;
 /** A connection that waits for its client to read is itself read from until this many bytes of requests wait. */
 const readAheadBytesMax = 1 << 20;
 
+/**
+ * While the memory for delayed requests is short, a socket is still read this much in each eighth of the session timeout.
+ * Linux buffers about 10 MiB on the way, and what a dead client has left there renews its session. kazoo also disconnects
+ * if it cannot write for the timeout divided by the number of servers.
+ */
+const pace = { bytes: 2 << 20, perTimeout: 8 };
+
 /** An idle connection may always send a request of this size, so that pings and reads pass a backlog of writes. */
 const smallRequestBytes = 4096;
 
@@ -67,19 +74,23 @@ export function mustStall(
   if (load.isThrottled) ctx.stats.throttleWaits++;
   ctx.stalled.add(connection);
   if (connection.stalled === 'output') link.holdEnd?.(true); // see `readsAhead`
-  else link.pause();
+  else if (connection.held === undefined) link.pause();
   return true;
 }
 
 /**
  * True if a connection that is stalled on its output should still be read from. A slow reader may drain nothing for a
- * whole session timeout, so only its pings show that it is alive. One that waits for its budget is read at the pace
- * that delays.ts sets.
+ * whole session timeout, so only its pings show that it is alive. The same holds for a backlog behind a budget, whatever
+ * it waits for at the moment.
  */
-function readsAhead({ memory }: Context, connection: Connection): boolean {
-  const { stalled, stashLength, held } = connection;
-  if (stalled === 'budget') return held!.wantedBytes > 0 && memory.mayHold(connection, held!.bytes);
-  return stashLength + (held?.bytes ?? 0) < (memory.isInputScarce ? smallRequestBytes : readAheadBytesMax);
+function readsAhead({ memory, now }: Context, connection: Connection): boolean {
+  const { session, stashLength, held } = connection;
+  if (held === undefined) return stashLength < (memory.isInputScarce ? smallRequestBytes : readAheadBytesMax);
+  if (now >= held.wantedAgainAt) {
+    held.wantedAgainAt = now + session!.timeoutMs / pace.perTimeout;
+    held.wantedBytes = pace.bytes;
+  }
+  return memory.holdsFreely || (held.wantedBytes > 0 && memory.mayHold(connection, held.bytes));
 }
 
 /** Call when bytes have arrived that wait behind unread replies or a budget. They show that the client is alive. */
@@ -90,9 +101,9 @@ export function receivedAhead(ctx: Context, connection: Connection): void {
 
 /** Call after a stall. The socket is not resumed only to be paused again, which would cost a system call. */
 export function resumeReading(ctx: Context, connection: Connection): void {
-  const { link, stalled } = connection;
+  const { link, stalled, held } = connection;
   if (!ctx.stalled.has(connection)) return link.resume();
-  if (stalled !== 'output' && stalled !== 'budget') return;
+  if (stalled !== 'output' && held === undefined) return;
   if (readsAhead(ctx, connection)) link.resume();
   else link.pause();
 }
@@ -134,14 +145,16 @@ export function stallForTurn(ctx: Context, connection: Connection): void {
   if (connection.stalled !== 'no') ctx.stalled.delete(connection);
   connection.stalled = 'turn';
   ctx.stalled.add(connection);
-  connection.link.pause();
+  if (connection.held === undefined) connection.link.pause();
 }
 
-/** No reply may precede the handshake's, not even that of an auth packet, which bypasses the queue. */
+/** No reply may precede the handshake's, not even one that bypasses the queue, as to an auth packet or a delayed ping. */
+export const awaitsHandshake = ({ session, waiting, isRevalidating }: Connection): boolean =>
+  isRevalidating || (waiting.length > 0 && session?.persisted === false);
+
 function mustWait(ctx: Context, connection: Connection, length: number): boolean {
-  const { session, waiting, isRevalidating } = connection;
-  if (isRevalidating || session?.persisted === false) return true;
+  if (awaitsHandshake(connection)) return true;
   // A large Keeper multiRead stays in the input buffer, which has a memory limit, instead of being queued.
   if (length > ctx.options.frameBytesMax) return true;
-  return waiting.length >= ctx.options.outstandingMax;
+  return connection.waiting.length >= ctx.options.outstandingMax;
 }

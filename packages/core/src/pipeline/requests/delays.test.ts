@@ -2,43 +2,8 @@
 
 import { errorCodes, opcodes, xids } from '@corral/protocol';
 import { describe, expect, test, vi } from 'vitest';
-import type { ReplicaOptions } from '../../contract/options.ts';
-import type { Budgets } from '../../limits/tenant-budgets.ts';
+import { flood, read, reads, served, throttleOf, tune, worldOf, writes } from '../../testing/budgets.ts';
 import { MemoryCluster } from '../../testing/memory-cluster.ts';
-import { MemoryReplica } from '../../testing/memory-replica.ts';
-import { encodeRequest, frameOf } from '../../testing/test-client.ts';
-import type { TestClient } from '../../testing/test-client.ts';
-
-const throttleOf = (budgets: Partial<Budgets>) => ({
-  budgets: { perAddress: 0, perIdentity: 0, mode: 'delay' as const, ...budgets },
-});
-
-const worldOf = (budgets: Partial<Budgets>, options: Partial<ReplicaOptions> = {}) =>
-  new MemoryReplica({ ...options, throttle: throttleOf(budgets) });
-
-const tune = (world: MemoryReplica, budgets: Partial<Budgets>) =>
-  world.step({ kind: 'tune', tuning: { ...world.replica.inspect().options, throttle: throttleOf(budgets) } });
-
-const read = { path: '/', watch: false };
-const reads = [opcodes.getData, encodeRequest('getData', read)] as const;
-const writes = (bytes: number) =>
-  [opcodes.setData, encodeRequest('setData', { path: '/', data: new Uint8Array(bytes), version: -1 })] as const;
-
-/** Sends requests with the xids 1 to `count`, in the pieces in which a socket would deliver them. */
-function flood(client: TestClient, count: number, ...kinds: (readonly [number, Uint8Array])[]): void {
-  const frames = Array.from({ length: count }, (_, i) => frameOf(i + 1, ...kinds[i % kinds.length]));
-  const all = new Uint8Array(frames.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const frame of frames) all.set(frame, (at += frame.length) - frame.length);
-  for (at = 0; at < all.length; at += 65536) client.send(all.subarray(at, at + 65536));
-}
-
-/** The number of replies that each client gets in the next `ms`. */
-function served(world: { pass(ms: number): void; settle(): void }, ms: number, ...clients: TestClient[]): number[] {
-  world.settle();
-  world.pass(ms);
-  return clients.map((client) => client.replies().length);
-}
 
 /** Matches a number within `slack` of `value`. */
 const about = (value: number, slack = value / 20) =>
@@ -47,16 +12,15 @@ const about = (value: number, slack = value / 20) =>
 describe('a tenant above its budget', () => {
   test('gets every answer, in order and at the rate of the budget', () => {
     const world = worldOf({ perAddress: 100 });
-    const client = world.connect();
+    const client = world.connect({ timeoutMs: 20_000 });
     flood(client, 500, writes(10), reads);
-    client.submit('ping', undefined as never, xids.ping);
     const seconds = Array.from({ length: 5 }, () => {
       const replies = client.replies();
       world.pass(1010);
       return replies;
     });
     expect(seconds.map(({ length }) => length)).toEqual(Array(5).fill(about(100)));
-    const expected = [...Array.from({ length: 500 }, (_, i) => i + 1), xids.ping];
+    const expected = Array.from({ length: 500 }, (_, i) => i + 1);
     expect(seconds.flat().map(({ xid, err }) => err || xid)).toEqual(expected);
   });
 
@@ -218,19 +182,22 @@ describe('a debt', () => {
 });
 
 describe('the input of delayed clients', () => {
-  test('is read at a steady pace, and is answered above the budget when its memory is full', () => {
+  test('is read as it comes until its memory is full, and then at a steady pace, above the budget', () => {
     const world = worldOf({ perAddress: 10 }, { inputTotalBytesMax: 4 << 20 });
     const client = world.connect({ timeoutMs: 4000 });
     const { stats, connections } = world.replica.inspect();
-    flood(client, 10_000, writes(1000));
-    expect(served(world, 1900, client)).toEqual([about(30)]);
+    flood(client, 30_000, writes(1000));
+    expect(served(world, 0, client)[0]).toBeLessThan(100);
+    expect(stats.bytesReceived).toEqual(about(2 << 20));
+    world.pass(250);
     for (let interval = 0; interval < 12; interval++) {
       const before = stats.bytesReceived;
       for (let step = 0; step < 50; step++) {
         world.pass(10);
+        client.replies();
         expect(connections.get(client.id)!.held!.bytes).toBeLessThanOrEqual((2 << 20) + 65536);
       }
-      expect(stats.bytesReceived - before).toBe(512 << 10);
+      expect(stats.bytesReceived - before).toBe(2 << 20);
     }
     expect(client.isClosed).toBe(false);
   });
@@ -253,16 +220,16 @@ describe('the input of delayed clients', () => {
   });
 });
 
-test('a delayed client of any member is answered four times per timeout, also across a handover', () => {
+test('a delayed client of any member gets two answers per timeout, also across a handover', () => {
   const cluster = new MemoryCluster(3, 1);
   for (const node of cluster.nodes.values()) node.replica = { throttle: throttleOf({ bytesPerAddress: 1 }) };
   cluster.start();
   const leader = cluster.elect();
   const clients = [...cluster.nodes.values()].map((node) => node.connect({ timeoutMs: 2000 }));
   for (const client of clients) flood(client, 100, writes(1000), reads);
-  for (let quarter = 0; quarter < 20; quarter++) {
-    if (quarter === 10) leader.now({ kind: 'handOver', restMs: 5000 });
-    expect(served(cluster, 500, ...clients)).toEqual(Array(4).fill(about(2, 1)));
+  for (let half = 0; half < 10; half++) {
+    if (half === 5) leader.now({ kind: 'handOver', restMs: 5000 });
+    expect(served(cluster, 1000, ...clients)).toEqual(Array(4).fill(about(2, 1)));
   }
   expect(cluster.leader).not.toBe(leader);
   expect(clients.map(({ session }) => cluster.leader!.member.inspect().sessions.get(session)?.closing)).toEqual(

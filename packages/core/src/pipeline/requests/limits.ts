@@ -11,11 +11,13 @@ import { multiReadBytesMax } from '../keeper-format/sizes.ts';
 /** A client is expected to authenticate and restore its watches within this many packets of connecting. */
 const openingPackets = 2000;
 
-/** Requests exempt from throttling: clients never retry them, so they would lose a session or its watches. */
-export const isExempt = ({ packetsReceived }: Connection, opcode: number): boolean =>
+const restoresWatches = (opcode: number): boolean => opcode === opcodes.setWatches || opcode === opcodes.setWatches2;
+
+/** Requests that a client needs to keep or end its session. They cost nothing, and are neither delayed nor refused. */
+export const isFree = ({ packetsReceived }: Connection, opcode: number): boolean =>
   opcode === opcodes.ping ||
   opcode === opcodes.closeSession ||
-  ((opcode === opcodes.setWatches || opcode === opcodes.setWatches2) && packetsReceived <= openingPackets);
+  (restoresWatches(opcode) && packetsReceived <= openingPackets);
 
 const mayBeKeeperRead = ({ options }: Context, { expectsKeeper }: Connection, length: number): boolean =>
   expectsKeeper === true && length <= multiReadBytesMax(options);
@@ -65,9 +67,10 @@ export function refusesRequest(ctx: Context, connection: Connection, opcode: num
   const { stalledAt, identities } = connection;
   const { waitMaxMs = 0 } = ctx.options;
   const isLate = waitMaxMs > 0 && stalledAt !== undefined && now - stalledAt > waitMaxMs;
-  if ((!isLate && !budgets.areSet) || isExempt(connection, opcode)) return false;
+  if ((!isLate && !budgets.areSet) || isFree(connection, opcode)) return false;
   ctx.work.spend(identities.length * costs.aclEntry);
-  if (isLate || isOverBudget(ctx, connection)) {
+  // No client repeats a refused setWatches, so its watches would stay silent. A late one is paid for with debt.
+  if (!restoresWatches(opcode) && (isLate || isOverBudget(ctx, connection))) {
     ctx.throttled(connection, isLate ? 'wait' : 'budget');
     return true;
   }

@@ -142,7 +142,6 @@ export class Proposals {
     if (session === undefined ? !this.#mayBeLocal(id) : session.closing) return errorCodes.SessionExpired;
     if (session !== undefined) {
       if (!this.#parts.holders.claim(id, learner)) return errorCodes.SessionMoved;
-      sessions.touch(session);
       if (opcode === opcodes.closeSession) {
         session.closing = true;
         this.closeSession(undefined, cxid, id);
