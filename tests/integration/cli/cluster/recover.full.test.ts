@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import type { Ensemble, EnsembleOptions } from '../../../harness/ensemble.ts';
 import { startEnsemble, tempDir } from '../../../harness/fixtures.ts';
+import { tunnelTo } from '../../../harness/scoped.ts';
 import type { Server } from '../../../harness/server.ts';
 import { until } from '../../../harness/wait.ts';
 import { runLine } from '../corral.ts';
@@ -17,6 +18,10 @@ const corral = ({ connectString }: Server | Ensemble, ...args: string[]): Promis
 
 const recover = (at: Server | Ensemble, ...args: string[]): Promise<Ran> =>
   corral(at, 'cluster', 'recover', '--wait', '30s', ...args);
+
+/** The option with which the CLI has no admin socket, as on another machine. */
+const fromElsewhere = async ({ members }: Ensemble): Promise<string> =>
+  `--admin=${(await Promise.all(members.map(({ adminPort }) => tunnelTo(`127.0.0.1:${adminPort}`)))).join()}`;
 
 const succeeded = { code: 0, err: '' };
 const digestOf = (login: string): string =>
@@ -115,23 +120,24 @@ test('the plan says so when nothing is left', async () => {
   await serves(ensemble, 0);
 });
 
-test('the root ACL of the set-aside tree decides who may recover', async () => {
+test('the owner of the files may recover, but not an identity in the root ACL of the set-aside tree', async () => {
   const ensemble = await written(3, {}, 'acl', 'set', '/', `world:anyone:cr,digest:${digestOf('ops:secret')}:cdrwa`);
   for (const server of ensemble.members) keepOnly(server, 4);
   await launch(ensemble.members);
-  expect((await recover(ensemble, '-y')).code).toBe(4);
-  expect(await recover(ensemble, '-y', '--auth', 'digest:ops:secret')).toMatchObject(succeeded);
+  expect((await recover(ensemble, '-y', await fromElsewhere(ensemble), '--auth', 'digest:ops:secret')).code).toBe(4);
+  expect(await recover(ensemble, '-y')).toMatchObject(succeeded);
   await serves(ensemble, 4);
 });
 
-test('a member without any tree requires the super user, if there is one', async () => {
+test('from elsewhere, a member without any tree requires the super user', async () => {
   const ensemble = await written(3, {
     settings: { 'DigestAuthenticationProvider.superDigest': digestOf('super:secret') },
   });
   for (const sid of [2, 3]) ensemble.member(sid).wipe();
   await launch(ensemble.members);
-  expect((await recover(ensemble, '-y')).code).toBe(4);
-  expect(await recover(ensemble, '-y', '--auth', 'digest:super:secret')).toMatchObject(succeeded);
+  const admin = await fromElsewhere(ensemble);
+  expect((await recover(ensemble, '-y', admin)).code).toBe(4);
+  expect(await recover(ensemble, '-y', admin, '--auth', 'digest:super:secret')).toMatchObject(succeeded);
   await serves(ensemble, 6);
 });
 

@@ -102,11 +102,15 @@ test('the proof outlasts an emptied or replaced directory and a kill, and a stop
     () => rmSync(dataDir, { recursive: true }),
     () => (renameSync(dataDir, `${dataDir}.old`), mkdirSync(dataDir, { recursive: true })),
     () => server.restart('SIGKILL'),
+    // No socket can be made under this name.
+    () => (rmSync(adminSocketIn(dataDir)), mkdirSync(adminSocketIn(dataDir))),
+    () => (rmSync(adminSocketIn(dataDir), { recursive: true }), server.restart()),
   ];
   for (const mishap of mishaps) {
     await mishap();
     expect(await corral(server, 'config set snapCount=500')).toMatchObject({ code: 0 });
   }
+  expect(server.logText(0)).toContain('the admin socket cannot be in dataDir');
   await server.stop();
   expect(readdirSync(dataDir).filter((name) => name.endsWith('.sock'))).toEqual([]);
 });

@@ -91,10 +91,10 @@ export function denial(config: Config, needed: Right): Refused {
   const ways = [
     adminAcceptsClients(config)
       ? 'use HTTPS with its certificate (X509AuthenticationProvider.superUser), such as admin.pem of corral init'
-      : 'log in as that, such as with --auth digest:super:PASSWORD',
+      : 'give its login, such as --auth digest:super:PASSWORD',
     ...(isLevelEnough ? ['give this caller the level admin in console.users'] : []),
     "run corral on the server's machine, as " +
-      (isForGroup ? 'a user who can read the data directory' : "the server's user or root"),
+      (isForGroup ? 'a user who can read the data files' : "the server's user or root"),
   ];
   const advice = `the ACL of / makes no administrator, and this command needs the superuser: ${ways.join('; or ')}`;
   return { kind: 'refused', status: 403, error: 'Not authorized', advice };
