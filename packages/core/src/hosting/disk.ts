@@ -4,7 +4,6 @@
 
 import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { SnapshotCancelled } from '../contract/effects.ts';
 import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import { copyMarks, copyOf } from '../log/epoch-files.ts';
@@ -25,7 +24,6 @@ import { MetadataFiles } from './metadata-files.ts';
 import { NewestLogWriter } from './newest-log-writer.ts';
 import { purge } from './purge.ts';
 import { SnapshotFence } from './snapshot-fence.ts';
-import type { PendingSnapshot } from './snapshot-fence.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
 import type { Storage } from './storage.ts';
@@ -142,7 +140,7 @@ export class Disk {
 
   writeEpoch(op: DiskOp | undefined, file: EpochFile, value: number, done: Done): void {
     invariant(Number.isSafeInteger(value), 'an epoch file holds an integer', { file, value });
-    this.#do(op, this.inTurn(this.#metadata.writeEpoch(file, value)), done);
+    this.#do(op, this.#log.afterFlush(this.inTurn(this.#metadata.writeEpoch(file, value))), done);
   }
 
   writeRoster(op: DiskOp, text: string, done: Done): void {
@@ -207,7 +205,7 @@ export class Disk {
   /** Queues a write of the configuration files. */
   work(op: DiskOp, work: () => void, done: Done): void {
     this.#configWrites++;
-    this.#do(op, this.#blocking(work), (error) => {
+    this.#do(op, this.#log.afterFlush(this.#blocking(work)), (error) => {
       this.#configWrites--;
       done(error);
     });
@@ -251,19 +249,14 @@ export class Disk {
     // Wait for pending configuration writes: a leader applies a reconfig before its own disk has it, and must not
     // restart with the new configuration only in a snapshot.
     if (this.#configWrites > 0 && !snapshot.isCancelled) this.#background.waitFor(this.#lane, this.storage.pause);
-    this.#background.add(undefined, this.#snapshot(snapshot, compression), (error, file) => {
+    // Logs that end before the newest snapshot pass for the leftovers of a SNAP, and a start removes them.
+    const flush = this.storage.forceSync ? undefined : this.#unlessFailed(this.#log.flush());
+    const write = snapshot.write(this.storage, this.dirs.snapDir, compression, flush);
+    this.#background.add(undefined, write, (error, file) => {
       this.#fence.release(snapshot);
       done(error, file);
       this.meter?.snapshotEnded(file?.bytes ?? 0);
     });
-  }
-
-  *#snapshot(snapshot: PendingSnapshot, compression: Compression): Steps<StoredFile> {
-    if (!snapshot.isCancelled) return yield* writeSnapshot(this.storage, this.dirs.snapDir, snapshot, compression);
-    // A cancelled snapshot creates no temporary file: a SNAP from the leader may be writing one of the same name.
-    yield this.storage.pause;
-    snapshot.abandon();
-    throw new SnapshotCancelled(snapshot.zxid);
   }
 
   abandonSnapshots(reason: string): void {

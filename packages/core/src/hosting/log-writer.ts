@@ -1,5 +1,8 @@
 // Writes the transaction log. Each file is named after its first zxid, and each batch ends with a durability mark
 // (log/durable-mark.ts). The header says whether the file is still open (log/open-header.ts).
+//
+// With forceSync=no, a power loss may take any batch that no `flush` has covered. Recovery sees a torn tail there only if
+// no mark, header or other file claims that batch.
 
 import { JuteWriter } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -24,6 +27,8 @@ export class LogWriter {
   #path = '';
   /** File offset of the next record. */
   #position = 0;
+  /** The records before this offset are durable. */
+  #durableTo = 0;
   #isFull = false;
 
   constructor(storage: Storage, dir: string) {
@@ -37,8 +42,8 @@ export class LogWriter {
   }
 
   /**
-   * Durably appends records, starting with `firstZxid`. If that creates a file, syncs its directory and returns its
-   * path.
+   * Appends records, starting with `firstZxid`. If that creates a file, makes it durable and returns its path, which
+   * `newestLog` may then list.
    */
   *append(firstZxid: Zxid, records: Uint8Array): Steps<string | undefined> {
     invariant(records.length > 0, 'a log append has at least one record');
@@ -53,8 +58,9 @@ export class LogWriter {
     const file = yield* wait(this.#storage.createLog(path, header));
     this.#file = file;
     this.#path = path;
-    this.#position = 0;
+    this.#position = this.#durableTo = 0;
     yield* this.#write(file, [header, records], header.length + records.length);
+    yield* this.flush();
     yield this.#storage.syncDir(this.#dir);
     return path;
   }
@@ -64,9 +70,25 @@ export class LogWriter {
     const end = start + bytes;
     // A write within one sector always leaves one of the two durability marks.
     const mayTear = (start % sectorBytes) + bytes + markBytes > sectorBytes;
-    const header = mayTear && start > 0 ? openHeader(start, this.#header) : undefined;
-    yield file.write(start, [...parts, durableMark(end, start, this.#mark)], header);
+    const { forceSync } = this.#storage;
+    const header = mayTear && start > 0 && forceSync ? openHeader(start, this.#header) : undefined;
+    yield file.write(start, [...parts, durableMark(end, this.#durableTo, this.#mark)], header);
     this.#position = end;
+    if (forceSync) this.#durableTo = end;
+  }
+
+  /** Makes the completed appends durable. With `forceSync` they are, and it takes no step. */
+  *flush(): Steps {
+    const [file, end] = [this.#file, this.#position];
+    if (file === undefined || this.#durableTo === end) return;
+    yield file.sync;
+    if (file === this.#file) this.#durableTo = Math.max(this.#durableTo, end);
+  }
+
+  /** Epochs and configurations vouch for the log before them, so their `write` must not overtake it. */
+  *afterFlush(write: Steps): Steps {
+    yield* this.flush();
+    yield* write;
   }
 
   /** False if the open log was deleted, replaced or truncated externally. */
@@ -90,6 +112,8 @@ export class LogWriter {
 
   /** Closes the file; the next append starts a new one. */
   *close(): Steps {
+    // A hole in a closed log is damage, and so is a gap before the next one.
+    yield* this.flush();
     const file = this.#file;
     this.#file = undefined;
     this.#isFull = false;

@@ -89,6 +89,7 @@ export type Schedule = (change: () => void, effort: Effort) => void;
 
 export class PlainStorage implements Storage {
   readonly files: PlainFiles;
+  forceSync = true;
   readonly #disk: PlainDisk;
   readonly #schedule: Schedule;
 
@@ -127,11 +128,14 @@ export class PlainStorage implements Storage {
   createLog(path: string, header: Uint8Array): Task<LogFile> {
     const disk = this.#disk;
     const file: LogFile = {
-      write: (position, parts, header) =>
-        this.#durably(path, () => {
+      write: (position, parts, header) => {
+        const write = (): void => {
           if (header !== undefined) disk.write(path, 0, header);
           disk.write(path, position, joined(parts));
-        }),
+        };
+        return this.forceSync ? this.#durably(path, write) : this.#change('cache', write);
+      },
+      sync: this.#change('disk', () => disk.sync(path)),
       isInPlace: (size) => this.#change('cache', () => this.#sizeOf(path) >= size),
       read: (size) => [disk.read(path, 0, size)],
       finish: (size, header) =>

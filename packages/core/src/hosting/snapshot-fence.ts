@@ -6,6 +6,10 @@ import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
 import { SnapshotCancelled } from '../contract/effects.ts';
 import type { SnapshotSource } from '../contract/effects.ts';
+import { writeSnapshot } from './atomic-file.ts';
+import type { Compression, StoredFile } from './atomic-file.ts';
+import type { Steps } from './steps.ts';
+import type { Storage } from './storage.ts';
 
 /** A snapshot from its request until its file is complete or discarded. */
 export class PendingSnapshot implements SnapshotSource {
@@ -29,6 +33,21 @@ export class PendingSnapshot implements SnapshotSource {
 
   abandon(): void {
     this.#source.abandon();
+  }
+
+  /** Writes the file after the steps `first`, unless the snapshot has been cancelled. */
+  *write(storage: Storage, dir: string, compression: Compression, first: Steps | undefined): Steps<StoredFile> {
+    try {
+      if (first !== undefined) yield* first;
+    } catch (error) {
+      this.abandon();
+      throw error;
+    }
+    if (!this.isCancelled) return yield* writeSnapshot(storage, dir, this, compression);
+    // A cancelled snapshot creates no temporary file: a SNAP from the leader may be writing one of the same name.
+    yield storage.pause;
+    this.abandon();
+    throw new SnapshotCancelled(this.zxid);
   }
 }
 

@@ -10,6 +10,8 @@ import type { Task } from './steps.ts';
  */
 export interface Storage {
   readonly files: Files;
+  /** If false (forceSync=no), a write to the log is durable only after `LogFile.sync`. */
+  readonly forceSync: boolean;
   /** Counts writes inside a task of the log, such as preallocation, so that a slow disk does not look stalled. */
   readonly logSteps?: number;
   /** Lets the event loop handle pending input. Used before synchronous file I/O. */
@@ -34,10 +36,12 @@ export interface Storage {
 
 export interface LogFile {
   /**
-   * Writes the parts consecutively and durably. Does not sync the directory. `header` replaces the first bytes of the
-   * file, but need not become durable, and may be skipped to save I/O.
+   * Writes the parts consecutively, and with `forceSync` durably. Does not sync the directory. `header` replaces the
+   * first bytes of the file, but need not become durable, and may be skipped to save I/O.
    */
   write(position: number, parts: readonly Uint8Array[], header?: Uint8Array): Task;
+  /** Makes the completed writes durable. Other operations may begin meanwhile. */
+  readonly sync: Task;
   /** Checks that the path still refers to this file, not to a copy, and that it has at least `size` bytes. */
   isInPlace(size: number): Task<boolean>;
   /**

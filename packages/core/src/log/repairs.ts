@@ -8,6 +8,9 @@ import { forgetNewestLog, isListed } from './newest-log.ts';
 import { logFilesIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 
+/** With forceSync=no, most of a log may be unconfirmed, which need not fit into memory. */
+const rewriteBytes = 16 << 20;
+
 export class Repairs {
   readonly #files: Files;
   readonly #dirs: HistoryDirs;
@@ -36,9 +39,13 @@ export class Repairs {
    */
   confirmLastBatch(path: string, end: number): void {
     const start = readMark(this.#files.read(path, end, markBytes), 0, end);
-    if (start !== undefined) this.#rewrites.push(() => this.#files.rewrite(path, start, end + markBytes - start));
+    if (start !== undefined) this.#rewrites.push(() => this.#rewrite(path, start, end + markBytes));
     // The page cache may have dropped just the page with the durability mark. Truncating rewrites the whole file.
     else if (end % sectorBytes === 0 && end + logEndBytes < this.#files.size(path)) this.cut(path, end);
+  }
+
+  #rewrite(path: string, start: number, end: number): void {
+    for (let at = start; at < end; at += rewriteBytes) this.#files.rewrite(path, at, Math.min(rewriteBytes, end - at));
   }
 
   /** Schedules the removal of an unneeded log, whose name the next log may need. */

@@ -65,6 +65,8 @@ export class NodeLogFile implements LogFile {
   /** The header update in flight. Never rejects. */
   #headerWrite: Promise<void> | undefined;
   #headerDue = 0;
+  /** The latest `sync`. After a failure all later ones fail too, because the kernel reports a write error only once. */
+  #synced = Promise.resolve();
   /** An I/O error from preallocation or a header update. Once set, every write fails with it. */
   #failure: Error | undefined;
 
@@ -100,14 +102,16 @@ export class NodeLogFile implements LogFile {
   }
 
   write(position: number, parts: readonly Uint8Array[], header?: Uint8Array): Task {
-    // Recovery treats a newest log without records as corrupt, so sync the first batch even with forceSync=no.
-    const mustSync = !this.#writesThrough && (this.#options.forceSync || position === 0);
+    const mustSync = !this.#writesThrough && this.#options.forceSync;
     return (done) => {
-      // The header states a durable offset, and without forceSync there is none.
-      if (header !== undefined && this.#options.forceSync) this.#updateHeader(header, position);
+      if (header !== undefined) this.#updateHeader(header, position);
       this.#write(position, parts, mustSync ? this.#afterSync(done) : done);
     };
   }
+
+  readonly sync: Task = task(
+    () => (this.#synced = this.#synced.then(() => call((done) => fs.fdatasync(this.#fds.append, done)))),
+  );
 
   #afterSync(done: Done): Done {
     return (error) => {
@@ -231,7 +235,7 @@ export class NodeLogFile implements LogFile {
       this.#close(async () => {
         if (header !== undefined) await call((done) => fs.write(plain, header, 0, header.length, 0, done));
         for (const end of [size, size + logEndBytes]) await call((done) => fs.ftruncate(plain, end, done));
-        if (this.#options.forceSync) await call((done) => fs.fsync(plain, done));
+        await call((done) => fs.fsync(plain, done));
       }),
     );
   }
@@ -241,7 +245,7 @@ export class NodeLogFile implements LogFile {
   async #close(lastWrites?: () => Promise<void>): Promise<void> {
     this.#fillEnabled = false;
     if (this.#filling) await new Promise<void>((resolve) => (this.#afterFilling = resolve));
-    await this.#headerWrite;
+    await Promise.allSettled([this.#headerWrite, this.#synced]);
     try {
       await lastWrites?.();
     } finally {

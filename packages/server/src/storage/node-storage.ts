@@ -35,6 +35,7 @@ const syncWarningMsDefault = 1000;
 
 export class NodeStorage implements Storage {
   readonly files = new NodeFiles();
+  readonly forceSync: boolean;
   readonly #log: LogOptions;
   readonly #logDir: string | undefined;
   readonly #stalls = new LoopStalls();
@@ -43,6 +44,7 @@ export class NodeStorage implements Storage {
   logSteps = 0;
 
   constructor(log: LogOptions = plainLog) {
+    this.forceSync = log.forceSync;
     this.#log = log;
     this.#logDir = log.dir && normalize(log.dir);
   }
@@ -63,6 +65,7 @@ export class NodeStorage implements Storage {
       const file = await NodeLogFile.create(path, firstHeader, { ...this.#log, stepped: () => this.logSteps++ });
       return {
         write: (position, parts, header) => this.#timed(file.write(position, parts, header)),
+        sync: file.sync,
         isInPlace: (size) => file.isInPlace(size),
         read: (size) => file.read(size),
         finish: (size, header) => file.finish(size, header),

@@ -30,6 +30,8 @@ export class SimNode implements Place, ProcessOwner {
   hasInjectedDamage = false;
   /** True if the server's configuration file lists no members. */
   isStandalone = false;
+  /** The setting, from the next start on. Most rules assume it. */
+  forceSync = true;
   /** The limit on the tree, from the next start on; 0 for none. */
   treeBytesMax = 0;
   /** True if the current process cannot write its configuration. */

@@ -58,6 +58,7 @@ export interface ProcessOwner {
   readonly diskDelayMs: number;
   readonly diskDelays: DiskDelays;
   readonly isStandalone: boolean;
+  readonly forceSync: boolean;
   readonly treeBytesMax: number;
   readonly isConfigReadOnly: boolean;
   /** Called when the process halts or reaches a crash point. */
@@ -104,6 +105,7 @@ export class SimProcess implements EndOwner, Time {
       world.queue,
       owner.diskDelays,
     );
+    this.#storage.forceSync = owner.forceSync;
     this.#configs = new ConfigFiles(this.#storage.files, dataDir);
     const disk = new Disk(this.#storage, historyDirs);
     if (knobs.diskBudgetBytes > 0)

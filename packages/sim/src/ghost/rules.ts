@@ -348,6 +348,11 @@ export const rules = {
     says: "No voter waits or is dropped for an observer's sake, or while the quorum awaits it; each observer joins " +
       'under writes.',
   },
+  powerCut: {
+    number: 88, title: 'power cut', when: 'the knob `powerCuts`',
+    says: 'With forceSync=no, servers come back without an operator, keep their logs, and lose only writes since the ' +
+      'last election or start.',
+  },
 } as const satisfies Record<string, Rule>; // prettier-ignore
 
 export type RuleName = keyof typeof rules;

@@ -48,6 +48,8 @@ export interface RunKnobs extends Knobs {
   /** The server that loses power after its disk operation number `crashAt`; 0 for none. */
   readonly crashServer: number;
   readonly crashAt: number;
+  /** After the run, a second ensemble with forceSync=no loses power this many times. */
+  readonly powerCuts: number;
 }
 
 /** The simplest knobs, toward which a failing run is shrunk. */
@@ -69,6 +71,7 @@ export const plainRunKnobs: RunKnobs = {
   idle: 0,
   crashServer: 0,
   crashAt: 0,
+  powerCuts: 0,
 };
 
 const sizes = [...Array<number>(66).fill(3), 5, 5, 5, 5, 5, 5, 5, 1, 1, 2, 2, 4, 4, 4, 6, 7];
@@ -109,6 +112,7 @@ function drawNewKnobs(random: Random, tier: Tier): RunKnobs {
     idle: sometimes(25),
     crashServer: 0,
     crashAt: 0,
+    powerCuts: random.stream('power cuts').chance(4) ? 4 : 0,
     procedure: 0,
     standalone: 0,
     ...mixed,

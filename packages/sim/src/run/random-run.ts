@@ -23,6 +23,7 @@ import { Random } from '../base/random.ts';
 import { drawRunKnobs } from '../plan/run-knobs.ts';
 import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
 import { drawScheduler } from '../base/scheduler.ts';
+import { cutPower } from '../starts/power-cuts.ts';
 import { rules } from '../ghost/rules.ts';
 
 export interface RunOptions {
@@ -84,6 +85,7 @@ class RandomRun {
   readonly #agenda: Agenda;
   readonly #workload: Workload;
   readonly #monitors: Monitors;
+  readonly #note: RunOptions['note'];
   readonly #steps: StepRecord[] = [];
   #diskOperations: readonly number[] = [];
   readonly #struck = new Map<FaultKind, number>();
@@ -91,6 +93,7 @@ class RandomRun {
   constructor({ kind, seed, tier = 'small', knobs = (drawn) => drawn, only, note }: RunOptions) {
     const random = new Random(seed).stream('run');
     this.#tier = tier;
+    this.#note = note;
     this.#random = random;
     this.#knobs = knobs(drawRunKnobs(random.stream('knobs'), tier));
     const { delayMaxMs, events } = this.#knobs;
@@ -135,7 +138,7 @@ class RandomRun {
 
   run(): RunReport {
     const cluster = this.#cluster;
-    const { core, crashServer, crashAt } = this.#knobs;
+    const { core, crashServer, crashAt, powerCuts } = this.#knobs;
     if (crashServer > 0) cluster.node(crashServer).disk.crashAt = crashAt;
     for (const node of this.#random.shuffle([...cluster.nodes.values()])) if (this.#startsAtOnce(node)) node.start();
     this.#follow(this.#agenda);
@@ -146,6 +149,8 @@ class RandomRun {
     if (!isBroken()) healAndConverge(cluster, this.#workload);
     if (!isBroken()) finalChecks(cluster, this.#workload, this.#knobs.idle > 0);
     if (!isBroken()) this.#monitors.finish();
+    if (!isBroken() && powerCuts > 0)
+      cluster.auditor.ghost.violation = cutPower(powerCuts, this.#random.stream('power cuts'), this.#note);
     return this.#report();
   }
 

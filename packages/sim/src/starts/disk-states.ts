@@ -5,6 +5,7 @@ import { SimClient } from '../clients/clients.ts';
 import { Auditor } from '../checkers/auditor.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimNode } from '../cluster/node.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
 import { reseededMemberKind } from '../machine/member-machine.ts';
 
 export const diskStates = [
@@ -38,8 +39,9 @@ class HaltAuditor extends Auditor {
   override truncatedTo = ignore;
 }
 
-export function uncheckedCluster(seed: number, note?: (line: string) => void): Cluster {
-  const cluster = new Cluster({ kind: reseededMemberKind, seed, auditor: new HaltAuditor(), ...(note && { note }) });
+export function uncheckedCluster(seed: number, note?: (line: string) => void, knobs = plainKnobs): Cluster {
+  const auditor = new HaltAuditor();
+  const cluster = new Cluster({ kind: reseededMemberKind, seed, knobs, auditor, ...(note && { note }) });
   cluster.network.watcher = undefined;
   for (const { disk } of cluster.nodes.values()) disk.watcher = undefined;
   return cluster;
