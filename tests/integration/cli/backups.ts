@@ -72,9 +72,13 @@ export class Scene {
   }
 
   /** Runs `corral backup run`, and expects it to succeed. */
-  async ship(...args: readonly string[]): Promise<Ran> {
+  ship(...args: readonly string[]): Promise<Ran> {
+    return this.shipWithCode(0, ...args);
+  }
+
+  async shipWithCode(code: number, ...args: readonly string[]): Promise<Ran> {
     const ran = await this.backup('run', '--admin', this.admin, ...args);
-    expect(ran.code, ran.err).toBe(0);
+    expect(ran.code, ran.err).toBe(code);
     return ran;
   }
 

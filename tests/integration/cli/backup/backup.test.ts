@@ -143,7 +143,7 @@ describe('shipping', () => {
     for (const name of readdirSync(directory)) if (/^(log\.|newestLog)/.test(name)) rmSync(join(directory, name));
     await scene.start({ 'admin.rateLimiterIntervalInMS': 3_600_000 });
     await scene.corral(['snapshot', 'save', join(scene.dir, 'uses-up-the-rate'), '--admin', scene.admin]);
-    expect((await scene.ship()).err).toContain('the backup has a gap');
+    expect((await scene.shipWithCode(1)).err).toContain('the backup has a gap');
     for (const point of [`--zxid=${zxid}`, `--time=${time}`])
       expect(await scene.restore(point)).toMatchObject(failing(1, 'does not cover'));
     expect(await scene.restoredValue()).toBe('later');

@@ -129,7 +129,7 @@ it.each(kinds)('all readers agree on %s', async (_, harm, sides) => {
     }
   }
 
-  expect(gapsInText((await scene.ship()).err)).toEqual(gaps);
+  expect(gapsInText((await scene.shipWithCode(gaps.length)).err)).toEqual(gaps);
   expect(await scene.backup('verify')).toMatchObject({ code: 0 });
   expect(await scene.restoredValue()).toBe('value f3');
 });
@@ -141,11 +141,11 @@ it('a backup run replaces a chain that lacks the end of an epoch', async () => {
   // Earlier releases did not notice this gap.
   cachesOf(scene.server!.server.host).proven.add(`${logs.b.last} ${logs.d.first}`);
   const gap = { after: formatZxid(logs.b.last), upTo: formatZxid(logs.d.first - 1) };
-  expect(gapsInText((await scene.ship()).err)).toMatchObject([gap]);
+  expect(gapsInText((await scene.shipWithCode(1)).err)).toMatchObject([gap]);
   expect(await scene.restoredValue()).toBe('value f3');
   // They also left the broken chain as the newest one.
   rmSync(join(scene.location, (await scene.rows())[1].chain), { recursive: true });
-  expect(gapsInText((await scene.ship()).err)).toMatchObject([gap]);
+  expect(gapsInText((await scene.shipWithCode(1)).err)).toMatchObject([gap]);
   expect(await scene.restoredValue()).toBe('value f3');
   expect(gapsInText((await scene.ship()).err)).toEqual([]);
 });
@@ -161,7 +161,7 @@ it('a purge is a gap only for the readers that were behind it', async () => {
     expect(gapsInJson(await get(scene, route))).toEqual([]);
   const gap = { after: formatZxid(logs.a.last), upTo: formatZxid(logs.b.last) };
   expect(JSON.parse(await get(scene, `changes?after=${gap.after}`))).toMatchObject({ type: 'compacted', gap });
-  expect(gapsInText((await scene.ship()).err)).toMatchObject([gap]);
+  expect(gapsInText((await scene.shipWithCode(1)).err)).toMatchObject([gap]);
   expect(await scene.restoredValue()).toBe('value f3');
 });
 
@@ -178,7 +178,9 @@ it('the CLI reads from one server what another lacks', async () => {
   const admin = `--admin=${scene.admin},${other.admin}`;
   const { code, out, err } = await scene.corral(['history', '/value', '-o', 'ndjson', admin]);
   expect([code, out.trim().split('\n').length], err).toEqual([0, 19]);
-  expect(await scene.backup('run', admin)).toMatchObject({ code: 0 });
+  // No server has both the end of one epoch and the start of the next, which a chain needs as proof.
+  const run = await scene.backup('run', admin);
+  expect([run.code, gapsInText(run.err)]).toMatchObject([1, [{ after: formatZxid(logs.b.last) }]]);
   expect(await scene.restoredValue('--zxid', formatZxid(logs.b.last))).toBe('value b3');
   expect(await scene.restoredValue()).toBe('value f3');
 });

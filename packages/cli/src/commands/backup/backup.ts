@@ -38,7 +38,10 @@ export function registerBackup(program: Command, context: Context): void {
         const act = (await import('./verbs.ts'))[name];
         await act({ location, globals: globalsOf(command), context }, flags as never);
       });
-  verb('run', 'back up the transactions committed since the last run, and a snapshot when one is due')
+  verb(
+    'run',
+    'back up the transactions committed since the last run, and a snapshot when one is due; exit with 1 at a new gap',
+  )
     .option('--admin <host:port,...>', 'the AdminServers of the members (default: port 8080 of each --server)')
     .option('--follow', 'run until interrupted')
     .option('--interval <time>', 'with --follow: the pause between two rounds (default: 10s)', parseSpan)

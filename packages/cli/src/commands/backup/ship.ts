@@ -9,7 +9,7 @@ import { describeGap } from '@corral/server/history';
 import type { Gap } from '@corral/server/history';
 import { linesOf } from '../../admin-client/failures.ts';
 import { pause } from '../../lib/time.ts';
-import { gapBetweenEpochs } from './archive.ts';
+import { chainBeforeGap, gapBetweenEpochs } from './archive.ts';
 import { readCatalog } from './catalog.ts';
 import { endOf } from './chain.ts';
 import type { Chain, ChainHead } from './chain.ts';
@@ -26,7 +26,7 @@ import {
   unmarked,
 } from './objects.ts';
 import type { Position } from './objects.ts';
-import { failure, noteIn, openSnapshot, orFailure, readPage, reportSuccess, together, txnOf } from './source.ts';
+import { failure, noteIn, openSnapshot, orFailure, readPage, reportRun, together, txnOf } from './source.ts';
 import type { Page, Source, SourceFailed } from './source.ts';
 import { Damaged } from './store.ts';
 import type { Store } from './store.ts';
@@ -48,32 +48,41 @@ const lag = { attempts: 10, pauseMs: 200 };
 /** `lost` is a gap whose end the server does not tell. */
 type Outcome = 'current' | Gap | 'lost' | 'foreign';
 
-/** Brings the backup up to date and returns its newest chain. Pass that back as `known` to avoid listing the store. */
-export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
+export interface Shipped {
+  /** The newest chain. */
+  readonly chain: Chain;
+  /** Describes the gap that this run has left before that chain. Later runs continue the chain, and see no gap. */
+  readonly gap?: string | undefined;
+}
+
+/** Brings the backup up to date. Pass its chain back as `known` to avoid listing the store. */
+export async function ship(shipping: Shipping, known?: Chain): Promise<Shipped> {
   const found = await survey(shipping.servers);
   if (known === undefined)
     for (const why of linesOf(together(found.failures).failures)) shipping.notify(`${why}; using the other servers`);
-  const chain = await update(shipping, found, known);
+  const { chain, gap } = await update(shipping, found, known);
   // A report that is lost leaves the backup valid, and at worst makes an alert fire.
-  await Promise.all(found.servers.map((server) => reportSuccess(server).catch(noteIn([]))));
-  return chain;
+  const { zxid } = endOf(chain);
+  await Promise.all(found.servers.map((server) => reportRun(server, zxid, gap === undefined).catch(noteIn([]))));
+  return { chain, gap };
 }
 
-async function update(shipping: Shipping, { servers, source, time }: Survey, known?: Chain): Promise<Chain> {
+async function update(shipping: Shipping, { servers, source, time }: Survey, known?: Chain): Promise<Shipped> {
   const { store, notify } = shipping;
   const chain =
     known?.source === source && (await store.get(known.manifestKey)) !== undefined
       ? known
       : await newestChain(shipping, source);
-  const catchUp = (behind: Chain): Promise<Outcome> => extendFromAll(shipping, servers, behind);
+  const catchUp = (behind: Chain, from = servers): Promise<Outcome> => extendFromAll(shipping, from, behind);
   const checkedUpTo = known !== undefined && chain === known ? endOf(known).zxid : -1;
   const outcome = chain && (await catchUp(chain));
-  // Use the absolute age: a snapshot dated in the future by a wrong clock must not delay the next snapshot.
-  if (chain && outcome === 'current' && Math.abs(time - chain.time) < shipping.snapshotEveryMs) {
+  let inner: Gap | undefined;
+  if (chain && outcome === 'current') {
     // Servers of earlier releases do not report a lost end of an epoch.
-    const gap = await gapBetweenEpochs(store, chain, checkedUpTo);
-    if (gap === undefined) return chain;
-    notify(`backup ${chain.id} has ${describeGap(gap)}; starting a new chain`);
+    inner = await gapBetweenEpochs(store, chain, checkedUpTo);
+    if (inner !== undefined) notify(`backup ${chain.id} has ${describeGap(inner)}; starting a new chain`);
+    // Use the absolute age: a snapshot dated in the future by a wrong clock must not delay the next snapshot.
+    else if (Math.abs(time - chain.time) < shipping.snapshotEveryMs) return { chain };
   }
   let history = chain?.history ?? source.slice(0, 8);
   if (chain && outcome === 'foreign') {
@@ -86,12 +95,29 @@ async function update(shipping: Shipping, { servers, source, time }: Survey, kno
     notify(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has ${gap}`);
   }
   // Copy the old backup chain's log up to the new snapshot before publishing the new chain, so no zxid is missing.
-  const overlap = async () => chain && outcome === 'current' && catchUp(chain);
+  // Another server may lag behind that snapshot.
+  const overlap = async (first: Source) =>
+    chain && outcome === 'current' && catchUp(chain, [...new Set([first, ...servers])]);
   const gapAfter = chain && outcome !== 'current' ? endOf(chain).zxid : undefined;
-  const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap, gapAfter));
+  const begun = await firstSuccess(servers, (one) =>
+    begin(shipping, one, { source, history }, () => overlap(one), gapAfter),
+  );
+  const lastBeforeGap = inner?.after ?? (chain && (await endBeforeGap(store, chain, begun)));
+  if (lastBeforeGap !== undefined) {
+    // No other failure may hide the gap, since the next run will not see it.
+    await catchUp(begun).catch(noteIn([]));
+    const [first, last] = [formatZxid(lastBeforeGap), formatZxid(begun.from.zxid)];
+    return { chain: begun, gap: `history ${history} cannot be restored to a point between ${first} and ${last}` };
+  }
   if ((await catchUp(begun)) !== 'current')
     throw new Error('no server has the transaction log that follows the downloaded snapshot; try again');
-  return begun;
+  return { chain: begun };
+}
+
+/** The last zxid before a gap between two chains, by the rule of `verify`. Their zxids also differ where an epoch begins. */
+async function endBeforeGap(store: Store, old: Chain, begun: Chain): Promise<Zxid | undefined> {
+  if (old.history !== begun.history || endOf(old).zxid >= begun.from.zxid) return undefined;
+  return (await chainBeforeGap(await readCatalog(store), begun))?.end.zxid;
 }
 
 /**

@@ -22,6 +22,8 @@ export interface Source extends AdminSource {
   readonly backup?: string;
 }
 
+const backupParameter = ({ backup }: Source): string => (backup === undefined ? '' : `&backup=${backup}`);
+
 /** A failure of one server; the caller may try another. */
 export class SourceFailed extends AdminError {
   /** The HTTP status, if a response began and did not time out. With 200, its body broke off. */
@@ -95,8 +97,7 @@ async function download(server: Source, command: string): Promise<{ headers: Hea
 /** Fetches a batch of transactions after zxid `after`; without it, only the server's state. Throws SourceFailed. */
 export async function readPage(server: Source, after?: Zxid, selection?: Selection): Promise<Page> {
   const select = selection === undefined ? '' : `&select=${selectionText(selection)}`;
-  const backup = server.backup === undefined ? '' : `&backup=${server.backup}`;
-  const query = after === undefined ? '' : `?after=${formatZxid(after)}${select}${backup}`;
+  const query = after === undefined ? '' : `?after=${formatZxid(after)}${select}${backupParameter(server)}`;
   const { headers, bytes } = await download(server, `txn_log${query}`);
   const [source, time] = [headers.get('history') ?? '', Number(headers.get('server_time') ?? NaN)];
   const reach = reaches.find((one) => one === headers.get('reach'));
@@ -122,9 +123,13 @@ export async function readPage(server: Source, after?: Zxid, selection?: Selecti
   return { source, time, ttlNodes, reach, isLeader, lastZxid, anchor, records, isSelected, covered, gap, bytes };
 }
 
-/** Lets the server's metrics show that the backup is up to date. Older releases ignore this. Throws SourceFailed. */
-export async function reportSuccess(server: Source): Promise<void> {
-  const { body } = await request(server, 'txn_log?backup_succeeded=true', server.ports.timeout);
+/**
+ * Tells a server where the backup ends, so that it keeps the later logs even if another member has sent the earlier ones.
+ * Its metrics show a success. Older releases ignore this. Throws SourceFailed.
+ */
+export async function reportRun(server: Source, end: Zxid, hasSucceeded: boolean): Promise<void> {
+  const query = `backup_succeeded=${hasSucceeded}&backup_at=${formatZxid(end)}${backupParameter(server)}`;
+  const { body } = await request(server, `txn_log?${query}`, server.ports.timeout);
   await bounded(body);
 }
 
@@ -145,11 +150,11 @@ export async function openSnapshot(
   server: Source,
   gapAfter?: Zxid,
 ): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
-  // A server that confirms the gap waives its rate limit.
+  // Each backup has a rate limit of its own, which a server waives if it confirms the gap.
   const after = gapAfter === undefined ? '' : `&after=${formatZxid(gapAfter)}`;
   const { headers, body } = await request(
     server,
-    `snapshot?streaming=true${after}`,
+    `snapshot?streaming=true${after}${backupParameter(server)}`,
     Math.max(server.ports.timeout, snapshotMsMax),
   );
   return { zxid: zxidIn(headers, server), body };

@@ -41,6 +41,9 @@ interface RunFlags {
   readonly keep?: number;
 }
 
+/** It ends --follow too: a retry would succeed, and only an exit tells the supervisor. */
+class GapLeft extends Error {}
+
 const defaultIntervalMs = 10_000;
 /** --follow exits after failing for this long, so that its supervisor notices. */
 const failingMsMax = 600_000;
@@ -66,14 +69,19 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
   const notify = notifier(context);
   let prunedAt = -Infinity;
   const round = async (known?: Chain): Promise<Chain> => {
-    const chain = await ship({ store, servers, snapshotEveryMs: flags.snapshotEvery, notify }, known);
-    if (known === undefined) {
+    const { chain, gap } = await ship({ store, servers, snapshotEveryMs: flags.snapshotEvery, notify }, known);
+    if (known === undefined || gap !== undefined) {
       const value = rowOf(outlineOf(chain));
       await report(context, globals.output, {
         value,
         text: () => `history ${value.history} is backed up to zxid ${value.to}\n`,
       });
     }
+    if (gap !== undefined)
+      throw new GapLeft(
+        `this run has left a gap: ${gap}. The next run continues after it. ` +
+          'To prevent gaps, back up more often, or raise history.retainHours and history.maxSizeInMb',
+      );
     if (keep !== undefined && performance.now() - prunedAt >= pruneEveryMs) {
       signal.throwIfAborted();
       prunedAt = performance.now();
@@ -92,7 +100,7 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
     const chain = await untilAccepted(globals.timeout, signal, (isRepeated) => (isRepeated ? again() : round()));
     if (follow) await repeat(again, chain, { interval, signal, notify });
   } catch (error) {
-    if (!signal.aborted) throw error;
+    if (!signal.aborted || error instanceof GapLeft) throw error;
     if (!follow)
       throw new Error('interrupted; the next run resumes after the last saved transaction', { cause: error });
   }
@@ -137,7 +145,7 @@ async function repeat(
       failingSince = undefined;
     } catch (error) {
       failingSince ??= performance.now();
-      if (signal.aborted || performance.now() - failingSince > failingMsMax) throw error;
+      if (signal.aborted || error instanceof GapLeft || performance.now() - failingSince > failingMsMax) throw error;
       notify(`${messageOf(error)}; trying again`);
       chain = undefined;
     }
