@@ -45,7 +45,7 @@ export type { Observer, ShellParts } from './hosting/shell.ts';
 export { run, wait } from './hosting/steps.ts';
 export type { Steps, Task } from './hosting/steps.ts';
 export type { LogFile, Net, NewFile, Storage, Time } from './hosting/storage.ts';
-export { writeSnapshot } from './hosting/atomic-file.ts';
+export { writeAtomically, writeSnapshot } from './hosting/atomic-file.ts';
 export type { Compression, StoredFile } from './hosting/atomic-file.ts';
 // The server engines.
 export type { Engine, EngineView } from './engine/engine.ts';

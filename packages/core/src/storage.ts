@@ -5,6 +5,8 @@ export { txnKinds } from './log/txn-kinds.ts';
 export { appendRawRecord, appendRecord, logFileHeader, logHeaderBytes, recordPrefixBytes } from './log/log-codec.ts';
 export { follows, isEpochStart } from './base/continuity.ts';
 export { durableMark, markBytes } from './log/durable-mark.ts';
+export { isOwnLog } from './log/own-log.ts';
+export { rosterFile } from './log/roster-file.ts';
 export { LogScanner } from './log/log-scanner.ts';
 export { logFileName, logFilesIn, logsAfter, snapshotFileName, snapshotsIn } from './log/file-names.ts';
 export { SnapshotWriter, treeDigestVersion } from './log/snapshot-writer.ts';
@@ -18,6 +20,6 @@ export { isNewestLog, listedPaths, newestLogFile, newestLogFiles } from './log/n
 export { asideBytes, planDisk, reaching } from './log/disk-plan.ts';
 export { RestoredState } from './state/restored-state.ts';
 export { AccessError, accessPath, accessSeal, parseAccess } from './access/document.ts';
-export { isDiskFull } from './log/files.ts';
+export { isDiskFull, unlessFull } from './log/files.ts';
 export { parseLimits } from './tree/quota.ts';
 export { aclBytes } from './tree/tree-size.ts';

@@ -32,7 +32,7 @@ export const meaningsInChinese: Readonly<Record<string, string | undefined>> = {
   dataLogDir: '事务日志目录；使用独立磁盘最有利于写入性能。',
   'datadir.autocreate': '数据目录不存在时自动创建。',
   'autopurge.purgeInterval':
-    '自动清理旧快照和日志的间隔，不带单位时为小时；0 表示关闭。与 Apache 不同：Apache 默认关闭，容易写满磁盘。',
+    '自动清理旧快照和日志的间隔，不带单位时为小时；0 表示关闭。启动时已设置的话，接管之前的文件也会被清理。与 Apache 不同：Apache 默认关闭，容易写满磁盘。',
   'history.retainHours': '清理时还会保留这段时间内的快照和日志，总大小不超过 history.maxSizeInMb。',
   'history.maxSizeInMb':
     '快照、日志和客户端标签的大小上限。服务器会提前生成快照并清理，使总量不超过上限，除非数据树本身过大。',

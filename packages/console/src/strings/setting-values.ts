@@ -8,7 +8,7 @@ export const defaultsInChinese: Readonly<Record<string, string | undefined>> = {
   'all addresses; clientPortAddress if standalone without a configuration file':
     '所有地址；没有配置文件的单机服务器为 clientPortAddress',
   './data without a configuration file, otherwise required': '没有配置文件时为 ./data，否则必填',
-  '24, or 0 if an autopurge setting is given': '24；设置了 autopurge 的配置项时为 0',
+  '24, or 0 if the server starts with an autopurge setting': '24；启动时设置了 autopurge 的配置项时为 0',
   '10240, or a tenth of the disk if that is less': '10240 与磁盘容量的十分之一中较小的一个',
   '100000, or more for a tree above 50 MB': '100000；数据树超过 50 MB 时更多',
   '2 x tickTime': 'tickTime 的 2 倍',

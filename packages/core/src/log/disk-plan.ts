@@ -6,6 +6,8 @@ export interface MeasuredFile {
   readonly zxid: number;
   readonly bytes: number;
   readonly modified: number;
+  /** From before a takeover. A purge only moves it, so it counts like another program's. */
+  readonly isTakenOver?: boolean;
 }
 
 /** The directories of one name, such as `damaged-…`, below the snapshot directory and the log directory. */
@@ -98,6 +100,7 @@ const reserveShare = 0.2;
 
 const total = ({ snapBytes, logBytes }: Sizes): number => snapBytes + logBytes;
 const sumOf = (files: readonly MeasuredFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
+const own = (files: readonly MeasuredFile[]): MeasuredFile[] => files.filter(({ isTakenOver }) => isTakenOver !== true);
 export const asideBytes = (asides: readonly MeasuredAside[]): number =>
   asides.reduce((sum, one) => sum + total(one), 0);
 
@@ -110,7 +113,7 @@ export function reaching<T extends { readonly zxid: number }>(files: readonly T[
 /** The size of the files that cover `zxid` and everything after it, and of the logs from `logsFrom` on. */
 function sizesFrom({ snapshots, logs, labels }: DiskUsage, zxid: number, logsFrom = Infinity): Sizes {
   const from = (files: readonly MeasuredFile[], first = Math.min(zxid, logsFrom)): number =>
-    sumOf(reaching(files, first + 1));
+    sumOf(own(reaching(files, first + 1)));
   return { snapBytes: from(snapshots, zxid) + from(labels), logBytes: from(logs) };
 }
 
@@ -162,7 +165,8 @@ class Planner {
     const logsFrom = this.#oldestUnfetched(oldestOf(keep), historyMax);
     const keepFrom = retainMs === 0 ? Infinity : this.#oldestRetained(wall - retainMs, logsFrom, historyMax);
     const first = Math.min(keepFrom, oldestOf(keep));
-    const hasOldLog = (logs.at(1)?.zxid ?? Infinity) <= Math.min(first, logsFrom);
+    const hasOldLog = (own(logs).at(1)?.zxid ?? Infinity) <= Math.min(first, logsFrom);
+    const hasOldSnapshot = (own(snapshots).at(0)?.zxid ?? Infinity) < first;
     const isShort = this.#isShortWith(this.#history);
     const logSpace = this.#spaces.at(-1)!;
     return {
@@ -171,7 +175,7 @@ class Planner {
       keep,
       keepFrom,
       logsFrom,
-      hasExpired: snapshots.length >= keep && (snapshots[0].zxid < first || hasOldLog),
+      hasExpired: snapshots.length >= keep && (hasOldSnapshot || hasOldLog),
       isShort,
       mustPurge: (isShort && makesRoom) || total(this.#history) > historyMax,
       intervalBytes,

@@ -33,6 +33,8 @@ export interface RecoveryOptions extends HistoryDirs {
   readonly needsAllFiles?: boolean;
   /** For tools: neither repair nor sync any file. */
   readonly readOnly?: boolean;
+  /** Called once the recovery has succeeded, while the files are still as it found them. */
+  readonly beforeRepairs?: (files: Files) => void;
   /** Reports recovery progress after every file, and periodically within a long log. */
   readonly progress?: (step: { readonly file: string; readonly replayed: number }) => void;
 }

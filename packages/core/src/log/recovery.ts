@@ -66,6 +66,7 @@ export function recover<T extends RecoveryTarget>(
   // 6. Only now change the disk.
   if (snapshot !== undefined && unreadableSnapshots.length === 0) retireCoveredLogs(context, snapshot, logs, replay);
   const isComplete = missingFile === undefined;
+  options.beforeRepairs?.(files);
   if (options.readOnly !== true) repairs.settle(isComplete);
 
   return {

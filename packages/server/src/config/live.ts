@@ -19,6 +19,9 @@ export interface ChangedSettings {
   readonly notices: readonly string[];
 }
 
+export const retainHoursDefault = 24;
+const retainHoursLine = ` and history.retainHours=${retainHoursDefault}`;
+
 type Subscriber = (config: Config, changes: readonly AdminSettingChange[]) => void;
 
 /** Live-changeable settings (`keys`) that have no effect while the setting `by` has the value `off`. */
@@ -50,7 +53,20 @@ export class LiveSettings {
 
   /** True if the configuration or a later change has set this setting, even to its default. */
   isGiven(name: SettingName): boolean {
-    return this.#started.sources[name] !== 'default' || this.#changed.has(name);
+    return this.isGivenAtStart(name) || this.#changed.has(name);
+  }
+
+  isGivenAtStart(name: SettingName): boolean {
+    return this.#started.sources[name] !== 'default';
+  }
+
+  /** True if the server has started with an `autopurge` setting, which then means what it means to ZooKeeper. */
+  get hasAutopurgeLines(): boolean {
+    return this.isGivenAtStart('purgeIntervalHours') || this.isGivenAtStart('snapRetainCount');
+  }
+
+  get startConfig(): Config {
+    return this.#started.config;
   }
 
   /** Calls `apply` after every change that names one of these settings. */
@@ -72,7 +88,10 @@ export class LiveSettings {
     const changes = [...texts.keys()].map((name) => {
       const row: Setting<unknown> = settings[name];
       const value = textOf(row, config[name]);
-      const keep = value === null ? `remove ${row.key} from the configuration` : persistAdvice(row, value);
+      // Alone, such a line would turn off the history's retention at the next start.
+      const needsHours = row.key.startsWith('autopurge.') && !this.hasAutopurgeLines;
+      const hours = needsHours && config.historyRetainHours === undefined ? retainHoursLine : '';
+      const keep = value === null ? `remove ${row.key} from the configuration` : persistAdvice(row, value + hours);
       return { key: row.key, before: textOf(row, this.config[name]), value, keep };
     });
     this.config = config;

@@ -86,6 +86,7 @@ const storage = {
       intervalHours,
       1,
       'Interval between purges of old snapshots and logs, in hours unless it has a unit; 0 disables purging. ' +
+        'If it is set at the start, purges include the files from before a takeover. ' +
         'Differs from Apache, where it is off by default, so disks fill up.',
       { image: 'ZOO_AUTOPURGE_PURGEINTERVAL' },
     ),
@@ -106,7 +107,7 @@ const storage = {
       integer({ unit: 'hours' }),
       undefined,
       'A purge also retains the snapshots and logs of this period, within history.maxSizeInMb.',
-      { fallbackText: '24, or 0 if an autopurge setting is given' },
+      { fallbackText: '24, or 0 if the server starts with an autopurge setting' },
     ),
   ),
   historyMaxSizeMb: hot(

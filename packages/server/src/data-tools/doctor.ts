@@ -10,7 +10,8 @@ import { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd } from './inspe
 import type { InspectedFiles } from './inspect.ts';
 import { measureDisk, volumeStates } from '../storage/disk-usage.ts';
 import { NodeFiles, temporaryPrefix } from '../storage/node-files.ts';
-import { historyReach, purgeAsideCommand } from '../storage/retention.ts';
+import { historyReach, purgeAsideCommand, purgeCommand } from '../storage/retention.ts';
+import { takenOverFiles } from '../storage/takeover-files.ts';
 
 export interface Finding {
   readonly level: 'ok' | 'note' | 'problem';
@@ -88,12 +89,16 @@ export async function spaceFindings(dirs: HistoryDirs): Promise<Finding[]> {
   const usage = await measureDisk(dirs);
   const logsOf = (name: string): string =>
     dirs.logDir === dirs.snapDir ? '' : ` with its logs in ${path.join(dirs.logDir, name)}`;
-  const command = purgeAsideCommand({ dataDir: path.dirname(dirs.snapDir), dataLogDir: path.dirname(dirs.logDir) });
+  const parents = { dataDir: path.dirname(dirs.snapDir), dataLogDir: path.dirname(dirs.logDir) };
+  const command = purgeAsideCommand(parents);
   const asides = usage.asides.map((aside): Finding => ({
     level: 'note',
     file: path.join(dirs.snapDir, aside.name),
     text: `set-aside data, which takes ${mib(asideBytes([aside]))}${logsOf(aside.name)}: it may be the only copy of some writes, and stays until you run \`${command}\``,
   }));
+  const takenOver = (await takenOverFiles(dirs)).reduce((sum, { bytes }) => sum + bytes, 0);
+  const text = `the files from before the takeover take ${mib(takenOver)}, and stay until you run \`${purgeCommand(parents)}\``;
+  const kept: Finding[] = takenOver > 0 ? [{ level: 'ok', file: dirs.snapDir, text }] : [];
   const low = volumeStates(dirs, usage)
     .filter(({ isLow }) => isLow)
     .map(({ dir, usedPercent, freeBytes }): Finding => ({
@@ -101,7 +106,7 @@ export async function spaceFindings(dirs: HistoryDirs): Promise<Finding[]> {
       file: dir,
       text: `disk space is low: the volume is ${usedPercent} % full, with ${mib(freeBytes)} free, and a full disk halts the server`,
     }));
-  return [...asides, ...low];
+  return [...asides, ...kept, ...low];
 }
 
 interface Start {

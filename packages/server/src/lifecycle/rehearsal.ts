@@ -32,7 +32,7 @@ import { missingDirs } from '../storage/node-files.ts';
 import { PlannedFiles } from '../storage/planned-files.ts';
 import { dataDirs, provideDirs, restore } from '../storage/restore.ts';
 import type { RecoveryMeans } from '../storage/restore.ts';
-import { isPurging } from '../storage/retention.ts';
+import { awaitsTakeover, isPurging, purgeCommand } from '../storage/retention.ts';
 import { clientThreads } from './client-port.ts';
 import { explainStartError } from './start-errors.ts';
 
@@ -233,12 +233,18 @@ async function reviewRoom(loaded: LoadedConfig): Promise<Reviewed[]> {
   });
   if (full === undefined) return [];
   const subject = `the volume of ${full} is full`;
-  return temporaryBytes > 0 || (isPurging(new LiveSettings(loaded)) && snapshots.length > 1)
+  const settings = new LiveSettings(loaded);
+  const isFirstStart = awaitsTakeover(settings);
+  const remedy = isFirstStart
+    ? `ZooKeeper's files are kept; free some space, or run \`${purgeCommand(loaded.config)}\``
+    : 'nothing can be purged; free some space';
+  const ownSnapshots = isFirstStart ? [] : snapshots.filter(({ isTakenOver }) => isTakenOver !== true);
+  return temporaryBytes > 0 || (isPurging(settings) && ownSnapshots.length > 1)
     ? [{ level: 'note', text: `${subject}, so the server starts only if its purge frees enough` }]
     : [
         {
           level: 'problem',
-          text: `the server would not start: ${subject}, and nothing can be purged; free some space`,
+          text: `the server would not start: ${subject}, and ${remedy}`,
         },
       ];
 }

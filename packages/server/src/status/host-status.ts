@@ -67,7 +67,7 @@ interface StatusSources {
   readonly security: Security;
   readonly logger: Logger;
   readonly audit: AuditLog | undefined;
-  readonly disk: Pick<Autopurge, 'gauges' | 'usage' | 'backups'>;
+  readonly disk: Pick<Autopurge, 'gauges' | 'usage' | 'backups' | 'backupFetched'>;
 }
 
 export class HostStatus implements ServerStatus {
@@ -89,7 +89,7 @@ export class HostStatus implements ServerStatus {
   readonly security: Security;
   readonly guesses = new LoginThrottle();
   readonly decidedLog: ServerStatus['decidedLog'] = (...query) => readCommittedLog(this.#host, this, ...query);
-  readonly backupFetched = (backup: string, zxid: number): void => this.disk.backups.fetched(backup, zxid);
+  readonly backupFetched = (backup: string, zxid: number): Promise<void> => this.disk.backupFetched(backup, zxid);
   readonly namesOf: ServerStatus['namesOf'] = (identities) => namesOf(this.#host, identities, this.#firstZxid);
   readonly #audit: AuditLog | undefined;
   readonly #host: EngineHost;

@@ -251,7 +251,7 @@ export interface ServerStatus extends MetricsSource {
   /** Reads committed transactions. Undefined if out of sync with a quorum, or if the files changed during the read. */
   decidedLog(after: number | undefined, selection?: Selection): Promise<CommittedLog | undefined>;
   /** Records that a backup has the log up to `zxid`. */
-  backupFetched?(backup: string, zxid: number): Promise<void> | void;
+  backupFetched?(backup: string, zxid: number): Promise<void>;
   /** Replaces the tree with a snapshot. */
   restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }>;
 }

@@ -1,20 +1,28 @@
 // Runs the core's disk budget on a server: supplies its timers and measurements, and reports in the log and the metrics.
 
+import { basename } from 'node:path';
 import { DiskBudget, asideBytes, planDisk, snapshotBytesOf } from '@corral/core';
 import type { BudgetEvent, Disk, DiskUsage, Engine, InputBody } from '@corral/core';
 import type { LiveSettings } from '../config/live.ts';
 import type { Logger } from '../logging/logger.ts';
-import { timerMs } from '../util/timers.ts';
+import { timerMs, within } from '../util/timers.ts';
 import { BackupPositions } from './backup-positions.ts';
 import { measureDisk, measureVolumes, volumeStates } from './disk-usage.ts';
 import type { VolumeState } from './disk-usage.ts';
 import { startPurging } from './purge.ts';
-import { diskPolicy, isPurging, keepsHistory, purgeAsideCommand, reachOf } from './retention.ts';
+import { RetentionWriter, storedPositions } from './retention-file.ts';
+import { diskPolicy, historyLimits, isPurging, keepsHistory, purgeAsideCommand, reachOf } from './retention.ts';
+import { TakeoverUpkeep } from './takeover-upkeep.ts';
+import { dataFilesIn } from './takeover.ts';
 import { task } from './task.ts';
 
 /** Others may fill the volume, so its free space is polled. A change by `freeShare` has the files measured. */
 const poll = { everyMs: 1000, freeShare: 1 / 16, measureMs: 60_000 };
+/** The positions of backups age, so they are stored again. */
+const storeEveryMs = 600_000;
 const warningIntervalMs = 600_000;
+/** A hung snapshot disk must not stop the backup of the log. */
+const storeMsMax = 1000;
 
 interface AutopurgeParts {
   readonly settings: LiveSettings;
@@ -33,12 +41,15 @@ type DiskGauges = Record<
 >;
 
 export class Autopurge {
-  readonly backups = new BackupPositions();
+  readonly backups: BackupPositions;
   readonly #parts: AutopurgeParts;
+  readonly #retention: RetentionWriter;
+  readonly #takeover: TakeoverUpkeep;
   readonly #budget: DiskBudget;
   /** The latest measurement. Metrics come from it, so that a scrape never waits for the disk. */
   #usage: DiskUsage;
   #measuredAt = 0;
+  #storedAt = performance.now();
   #warnedAt = -Infinity;
   #asidesReported = 0;
   #labelsPurged = { before: 0, at: 0 };
@@ -47,10 +58,21 @@ export class Autopurge {
   #isStopped = false;
 
   constructor(parts: AutopurgeParts, usage: DiskUsage) {
-    const { settings, host } = parts;
+    const { settings, host, logger } = parts;
     const { disk } = host;
     this.#parts = parts;
     this.#usage = usage;
+    this.backups = new BackupPositions(storedPositions(disk.dirs.snapDir, usage));
+    this.#retention = new RetentionWriter(
+      disk.dirs.snapDir,
+      () => ({ ...historyLimits(settings), backups: this.backups.positions }),
+      (error) =>
+        logger.warn(
+          { error: String(error) },
+          'the file retention could not be written, so a restart or `corral purge` may delete logs that a backup needs',
+        ),
+    );
+    this.#takeover = new TakeoverUpkeep(settings, logger);
     this.#budget = new DiskBudget({
       disk,
       time: {
@@ -81,8 +103,12 @@ export class Autopurge {
       this.#parts.host.disk.keepsHistory = keepsHistory(settings);
       this.#stopPurging?.();
       if (this.#isStopped) return;
+      this.#takeover.applySettings();
+      void this.#retention.store();
       this.#stopPurging = startPurging(settings.config.purgeIntervalHours, () => this.#budget.purge());
     };
+    this.#retention.storeNow();
+    this.#takeover.applySettings();
     this.#budget.start();
     schedule();
     settings.follow(['purgeIntervalHours', 'historyRetainHours', 'historyMaxSizeMb'], schedule);
@@ -94,6 +120,13 @@ export class Autopurge {
     clearTimeout(this.#polling);
     this.#stopPurging?.();
     this.#budget.stop();
+  }
+
+  /** Records that a backup has the log up to `zxid`. */
+  backupFetched(backup: string, zxid: number): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    this.backups.fetched(backup, zxid);
+    return within(storeMsMax, this.#retention.store());
   }
 
   get usage(): DiskUsage {
@@ -134,6 +167,10 @@ export class Autopurge {
       return Math.abs((now[volume]?.freeBytes ?? 0) - before) > before * poll.freeShare;
     });
     if (hasChanged || performance.now() - this.#measuredAt >= poll.measureMs) this.#budget.check();
+    if (performance.now() - this.#storedAt >= storeEveryMs) {
+      this.#storedAt = performance.now();
+      void this.#retention.store();
+    }
     this.#reportAsides();
     this.#polling?.refresh();
   }
@@ -142,20 +179,33 @@ export class Autopurge {
     const { logger } = this.#parts;
     if (event.kind === 'failed')
       return logger.error({ error: String(event.error) }, 'old snapshots and logs could not be deleted');
-    const files = event.removed.length;
+    const files = event.removed.length - this.#reportMoved(event.removed);
     if (files > 0 && event.plan?.isShort === true)
       return logger.warn({ files }, 'disk space is low: old snapshots and logs deleted');
     if (files > 0) return logger.info({ files }, 'old snapshots and logs deleted');
     this.#purgeLabels(event.plan?.logsFrom);
+    this.#takeover.checked(event.plan, this.#usage);
     const volume = this.#volume;
     if (volume?.isLow !== true || performance.now() - this.#warnedAt < warningIntervalMs) return;
     this.#warnedAt = performance.now();
     this.#asidesReported = 0;
-    const advice = event.plan === undefined ? 'enable autopurge.purgeInterval' : 'delete other files';
+    const advice =
+      this.#takeover.advice ?? (event.plan === undefined ? 'enable autopurge.purgeInterval' : 'delete other files');
     logger.warn(
       { directory: volume.dir, freeBytes: volume.freeBytes, usedPercent: volume.usedPercent },
       `disk space is low, and a full disk halts the server: enlarge the volume, or ${advice}`,
     );
+  }
+
+  /** Returns how many of the removed files are from before a takeover, and so were only moved. */
+  #reportMoved(removed: readonly string[]): number {
+    const upTo = [...this.#usage.snapshots, ...this.#usage.logs].reduce(
+      (last, { zxid, isTakenOver }) => (isTakenOver === true ? Math.max(last, zxid) : last),
+      -1,
+    );
+    const files = dataFilesIn(removed.map((path) => basename(path))).filter(({ zxid }) => zxid <= upTo).length;
+    if (files > 0) this.#parts.logger.info({ files }, 'files from before the takeover moved to version-2/takeover');
+    return files;
   }
 
   /** Warns after startup, of each new directory, and with each warning of low space. */

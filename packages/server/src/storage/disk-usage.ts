@@ -10,6 +10,7 @@ import { blockBytesOf } from './block-size.ts';
 import { labelFilesIn } from './label-files.ts';
 import { NodeFiles, temporaryPrefix, unlessMissing } from './node-files.ts';
 import { onSnapshotDisk, readdir, rm, stat, statfs } from './snapshot-disk.ts';
+import { takenOverUpTo } from './takeover.ts';
 
 /** Only the names that a server generates, so that renaming a directory protects it. */
 const asideName = /^(damaged-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z|(differing|discarded)-[\da-f]{1,14})(-\d{1,3})?$/;
@@ -18,12 +19,12 @@ const low = { share: 0.2, bytes: 20 * 2 ** 30 };
 
 export type Volumes = Pick<DiskUsage, 'snapVolume' | 'logVolume'>;
 
-const namesIn = async (dir: string): Promise<string[]> => (await readdir(dir).catch(unlessMissing)) ?? [];
+export const namesIn = async (dir: string): Promise<string[]> => (await readdir(dir).catch(unlessMissing)) ?? [];
 const entryAt = (path: string): Promise<Stats | undefined> => onSnapshotDisk(() => lstat(path)).catch(unlessMissing);
 const isDirectory = async (path: string): Promise<boolean> => (await entryAt(path))?.isDirectory() === true;
 
 /** Apache's preallocated logs are sparse, so count the blocks. */
-const bytesOf = ({ size, blocks }: Stats): number => Math.min(size, blocks * 512 || Infinity);
+export const bytesOf = ({ size, blocks }: Stats): number => Math.min(size, blocks * 512 || Infinity);
 /** The 64-bit file ids of NTFS are rounded in a number, so neighbors may share one. */
 const inodeOf = ({ dev, ino, size }: Stats): string => `${dev}:${ino}:${Number.isSafeInteger(ino) ? '' : size}`;
 
@@ -49,7 +50,11 @@ export async function measureDisk(dirs: HistoryDirs): Promise<DiskUsage> {
   const names = await namesIn(snapDir);
   const logNames = logDir === snapDir ? names : await namesIn(logDir);
   const counted = new Set<string>();
-  const measure = async (dir: string, named: readonly { name: string; zxid: number }[]): Promise<MeasuredFile[]> => {
+  const measure = async (
+    dir: string,
+    named: readonly { name: string; zxid: number }[],
+    isTakenOver: (zxid: number, found: Stats) => boolean = () => false,
+  ): Promise<MeasuredFile[]> => {
     const files: MeasuredFile[] = [];
     for (const { name, zxid } of named) {
       const found = await stat(join(dir, name)).catch(unlessMissing);
@@ -58,22 +63,28 @@ export async function measureDisk(dirs: HistoryDirs): Promise<DiskUsage> {
       if (found.nlink > 1 && counted.has(inodeOf(found))) continue;
       counted.add(inodeOf(found));
       const index = name.startsWith('log.') ? await entryAt(join(dir, name.replace('log', 'index'))) : undefined;
-      files.push({ zxid, bytes: bytesOf(found) + (index?.size ?? 0), modified: found.mtimeMs });
+      const bytes = bytesOf(found) + (index?.size ?? 0);
+      files.push({ zxid, bytes, modified: found.mtimeMs, ...(isTakenOver(zxid, found) && { isTakenOver: true }) });
     }
     return files;
   };
-  const kept = keptDirs(dirs);
   const withKept = async (
-    live: MeasuredFile[],
-    dir: string,
+    which: keyof HistoryDirs,
+    present: string[],
     select: (all: string[]) => NamedFile[],
-  ): Promise<MeasuredFile[]> =>
-    [...(await measure(dir, select(await namesIn(dir)))), ...live].sort((a, b) => a.zxid - b.zxid);
+  ): Promise<MeasuredFile[]> => {
+    const [dir, keptDir] = [dirs[which], keptDirs(dirs)[which]];
+    const upTo = await onSnapshotDisk(() => takenOverUpTo(dir));
+    const live = await measure(dir, select(present), (zxid) => zxid <= upTo);
+    // After a SNAP, such a file has its second name among the moved ones. A copy from another member has none.
+    const kept = await measure(keptDir, select(await namesIn(keptDir)), (zxid, { nlink }) => zxid <= upTo && nlink > 1);
+    return [...kept, ...live].sort((a, b) => a.zxid - b.zxid);
+  };
   const temporary = names.filter((name) => name.startsWith(temporaryPrefix)).map((name) => ({ name, zxid: 0 }));
   return {
-    snapshots: await withKept(await measure(snapDir, snapshotsIn(names)), kept.snapDir, snapshotsIn),
+    snapshots: await withKept('snapDir', names, snapshotsIn),
     labels: await measure(snapDir, labelFilesIn(names)),
-    logs: await withKept(await measure(logDir, logFilesIn(logNames)), kept.logDir, logFilesIn),
+    logs: await withKept('logDir', logNames, logFilesIn),
     asides: await measureAsides(dirs, new Set([...names, ...logNames].sort()), counted),
     temporaryBytes: (await measure(snapDir, temporary)).reduce((sum, { bytes }) => sum + bytes, 0),
     ...(await measureVolumes(dirs)),

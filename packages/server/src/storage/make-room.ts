@@ -11,7 +11,10 @@ import { measureDisk } from './disk-usage.ts';
 import { NodeFiles, temporaryPrefix } from './node-files.ts';
 import { NodeStorage } from './node-storage.ts';
 import { dataDirs, recoveryOptions } from './restore.ts';
-import { diskPolicy, isPurging } from './retention.ts';
+import { storedPositions } from './retention-file.ts';
+import { awaitsTakeover, diskPolicy, isPurging, purgeCommand, purgesTakeover } from './retention.ts';
+import { removeMoved, takenOverFiles } from './takeover-files.ts';
+import { releaseTakeover } from './takeover.ts';
 import { promised } from './task.ts';
 
 /** Room for the epoch files and a new log. */
@@ -30,19 +33,32 @@ export async function makeRoom(settings: LiveSettings, options: ReplicaOptions, 
   removeLeftovers(dirs, logger);
   removeLeftovers(keptDirs(dirs), logger);
   let usage = await measureDisk(dirs);
+  const backups = storedPositions(dirs.snapDir, usage).map(({ zxid }) => zxid);
   const planFor = (treeBytes: number): DiskPlan =>
-    planDisk(usage, { ...diskPolicy(settings, usage), makesRoom: true }, treeBytes, Date.now());
-  const state =
-    isPurging(settings) && isFull(usage, planFor(Infinity)) ? intactState(settings, options, logger) : undefined;
+    planDisk(usage, { ...diskPolicy(settings, usage, backups), makesRoom: true }, treeBytes, Date.now());
+  if (!isFull(usage, planFor(Infinity))) return usage;
+  const isFirstStart = awaitsTakeover(settings);
+  if (isFirstStart || (!purgesTakeover(settings) && (await takenOverFiles(dirs)).length > 0))
+    logger.warn(
+      { directory: dirs.snapDir, freeBytes: usage.snapVolume.freeBytes },
+      `disk space is low, and the files from before the takeover stay until you run \`${purgeCommand(settings.config)}\`. ` +
+        'If that frees too little, set autopurge.purgeInterval=1, which lets a start replace them all by one snapshot',
+    );
+  const state = isPurging(settings) && !isFirstStart ? intactState(settings, options, logger) : undefined;
   if (state === undefined) return usage;
   const treeBytes = snapshotBytesOf(state);
   if (!isFull(usage, planFor(treeBytes))) return usage;
+  if (purgesTakeover(settings)) {
+    releaseTakeover(dirs);
+    await removeMoved(dirs, await takenOverFiles(dirs));
+    usage = await measureDisk(dirs);
+  }
   for (let plan = planFor(treeBytes); plan.isShort; plan = planFor(treeBytes)) {
     const { keep } = plan;
     const removed = await promised<readonly string[]>((done) =>
       run(purge(new NodeStorage(), dirs, keep, undefined, plan), done),
     );
-    const logBytes = usage.logs.reduce((sum, { bytes }) => sum + bytes, 0);
+    const logBytes = usage.logs.reduce((sum, { bytes, isTakenOver }) => (isTakenOver === true ? sum : sum + bytes), 0);
     if (removed.length > 0) logger.warn({ files: removed.length }, 'disk space is low: old snapshots and logs deleted');
     else if (keep === 1 && logBytes > plan.intervalBytes && (await compact(dirs, state, options)))
       logger.warn({ zxid: formatZxid(state.tree.lastZxid) }, 'disk space is low: the log was replaced by a snapshot');
@@ -71,7 +87,8 @@ function removeLeftovers({ snapDir, logDir }: HistoryDirs, logger: Logger): void
 
 /** Undefined if the history is in any doubt: a repair may need every file, and a snapshot would hide the damage. */
 function intactState({ config }: LiveSettings, options: ReplicaOptions, logger: Logger): RestoredState | undefined {
-  const [files, recovery] = [new NodeFiles(), recoveryOptions(config, logger)];
+  // No takeover is left to record, and a record would not fit.
+  const [files, recovery] = [new NodeFiles(), { ...recoveryOptions(config, logger), beforeRepairs: () => undefined }];
   if (isSetAside(files, recovery.snapDir)) return undefined;
   try {
     const { target, notes, missingFile, snapshotFile } = recover(files, recovery, () => new RestoredState(options));

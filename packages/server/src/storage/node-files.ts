@@ -17,6 +17,7 @@ import {
   temporaryPrefix,
 } from '../platform/index.ts';
 import { snapshotChunks } from './snapshot-chunks.ts';
+import { placeFor, takenOverUpToSync } from './takeover.ts';
 
 const chunkBytes = 1 << 20;
 
@@ -119,7 +120,13 @@ export class NodeFiles implements Files {
     }
   }
 
+  /** A file from before a takeover is moved instead. */
   remove(file: string): void {
+    const place = placeFor(file, takenOverUpToSync(path.dirname(file)));
+    if (place !== undefined) {
+      this.makeDir(path.dirname(place));
+      return this.rename(file, place);
+    }
     fs.unlinkSync(file);
     this.syncDir(path.dirname(file));
   }

@@ -4,7 +4,7 @@ import { open, readdir, stat, unlink } from 'node:fs/promises';
 import { dirname, normalize } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { LogFile, NewFile, Storage, Task } from '@corral/core';
-import { syncDirectory } from '../platform/index.ts';
+import { renameFile, syncDirectory } from '../platform/index.ts';
 import { AtomicFile, syncFile } from './atomic-file.ts';
 import type { Runner } from './atomic-file.ts';
 import { NodeLogFile } from './log-file.ts';
@@ -12,6 +12,7 @@ import { LoopStalls } from './loop-stalls.ts';
 import { NodeFiles, statOf, unlessMissing } from './node-files.ts';
 import { onSnapshotDisk } from './snapshot-disk.ts';
 import { verifySnapshot } from './snapshot-files.ts';
+import { placeFor, takenOverUpTo } from './takeover.ts';
 import { task } from './task.ts';
 
 export interface LogOptions {
@@ -126,9 +127,16 @@ export class NodeStorage implements Storage {
     });
   }
 
+  /** A file from before a takeover is moved instead. */
   remove(path: string): Task {
     this.#verified.delete(path);
-    return this.#runnerFor(dirname(path))(() => unlink(path));
+    return this.#runnerFor(dirname(path))(async () => {
+      const place = placeFor(path, await takenOverUpTo(dirname(path)));
+      if (place === undefined) return unlink(path);
+      await this.#ensureDirectory(place);
+      await renameFile(path, place);
+      await syncDirectory(dirname(place));
+    });
   }
 
   /** Directories are synced even with forceSync=no. */

@@ -11,6 +11,7 @@ import type { Config, LoadedConfig } from '../config/load.ts';
 import { memberConfigFile } from '../config/membership.ts';
 import type { Logger } from '../logging/logger.ts';
 import { NodeFiles } from './node-files.ts';
+import { recordTakeover } from './takeover.ts';
 import { shellQuote } from '../text.ts';
 
 export interface DataDirs {
@@ -69,6 +70,7 @@ export function recoveryOptions(config: Config, logger: Logger): RecoveryOptions
     ...dataDirs(config),
     forceSync: config.forceSync,
     trustEmptySnapshot: config.snapshotTrustEmpty,
+    beforeRepairs: (files) => recordTakeover(files, dataDirs(config)),
     progress: ({ file, replayed }) => {
       if (replayed - shown < progressEvery) return;
       shown = replayed;

@@ -4,14 +4,16 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { keptDirs, logFilesIn, reaching, snapshotsIn } from '@corral/core/storage';
 import type { DiskPolicy, DiskUsage, HistoryDirs } from '@corral/core';
+import { retainHoursDefault } from '../config/live.ts';
 import type { LiveSettings } from '../config/live.ts';
 import type { Volumes } from './disk-usage.ts';
 import { NodeFiles } from './node-files.ts';
-import { dirArguments } from './restore.ts';
+import { dataDirs, dirArguments } from './restore.ts';
+import { isTakeover } from './takeover.ts';
 import type { Config } from '../config/load.ts';
 
 export const snapshotsKeptMin = 3;
-const defaults = { hours: 24, bytesMax: 10 * 2 ** 30, diskShare: 0.1 };
+const defaults = { bytesMax: 10 * 2 ** 30, diskShare: 0.1 };
 /** More than the preallocated end of a log, which would otherwise cause snapshots by itself. */
 const logBytesMin = 2 * 2 ** 20;
 
@@ -42,35 +44,66 @@ export function historyReach(dirs: HistoryDirs): Reach | undefined {
 
 export const isPurging = ({ config }: LiveSettings): boolean => config.purgeIntervalHours > 0;
 
-/** An operator's own cleanup does not see `history/`, so without purging it exists only on request. */
-export const keepsHistory = (settings: LiveSettings): boolean =>
-  isPurging(settings) || (settings.config.historyRetainHours ?? settings.config.historyMaxSizeMb) !== undefined;
+/** Only the setting that would make ZooKeeper purge asks for its files. A hot change merely adjusts or starts that. */
+export const purgesTakeover = (settings: LiveSettings): boolean =>
+  settings.isGivenAtStart('purgeIntervalHours') && isPurging(settings);
 
-export const purgeAsideCommand = (config: Pick<Config, 'dataDir' | 'dataLogDir'>): string =>
-  `corral purge ${dirArguments(config)} --set-aside`;
+/** True if the files are ZooKeeper's, no start has recorded that yet, and no setting asks for their purge. */
+export const awaitsTakeover = (settings: LiveSettings): boolean =>
+  !purgesTakeover(settings) && isTakeover(new NodeFiles(), dataDirs(settings.config));
 
-/** `backups`: the zxids from which backups will continue. */
-export function diskPolicy(
-  settings: LiveSettings,
+/** An operator's own cleanup does not see `history/`, so a server that never purges has it only on request. */
+export const keepsHistory = ({ config, startConfig }: LiveSettings): boolean =>
+  config.purgeIntervalHours > 0 ||
+  startConfig.purgeIntervalHours > 0 ||
+  (config.historyRetainHours ?? config.historyMaxSizeMb) !== undefined;
+
+type Directories = Pick<Config, 'dataDir' | 'dataLogDir'>;
+
+export const purgeCommand = (config: Directories): string => `corral purge ${dirArguments(config)}`;
+export const purgeAsideCommand = (config: Directories): string => `${purgeCommand(config)} --set-aside`;
+
+/** The `history.*` settings as they apply. */
+export interface HistoryLimits {
+  readonly retainHours: number;
+  readonly maxSizeMb?: number | undefined;
+}
+
+export const historyLimits = ({ config, hasAutopurgeLines }: LiveSettings): HistoryLimits => ({
+  retainHours: config.historyRetainHours ?? (hasAutopurgeLines ? 0 : retainHoursDefault),
+  maxSizeMb: config.historyMaxSizeMb,
+});
+
+/** The policy without `autopurge` settings. `backups`: the zxids from which backups will continue. */
+export function historyPolicy(
+  { retainHours, maxSizeMb }: HistoryLimits,
   { snapVolume, logVolume = snapVolume }: Volumes,
-  backups: readonly number[] = [],
+  backups: readonly number[],
 ): DiskPolicy {
-  const { historyRetainHours, historyMaxSizeMb, snapRetainCount } = settings.config;
-  const isCountGiven = settings.isGiven('snapRetainCount');
-  // With only autopurge.* given, the server behaves as ZooKeeper does until the volume is in danger.
-  const isLikeApache = historyRetainHours === undefined && (isCountGiven || settings.isGiven('purgeIntervalHours'));
-  const given = historyMaxSizeMb === undefined ? undefined : historyMaxSizeMb * 2 ** 20;
+  const given = maxSizeMb === undefined ? undefined : maxSizeMb * 2 ** 20;
   const share = Math.min(snapVolume.bytes, logVolume.bytes) * defaults.diskShare;
-  const keep = Math.max(snapshotsKeptMin, snapRetainCount);
   const bytesMax = given ?? Math.min(share, defaults.bytesMax);
   return {
-    keep,
-    keepMin: isCountGiven ? keep : 1,
-    retainMs: isLikeApache ? 0 : (historyRetainHours ?? defaults.hours) * 3_600_000,
-    bytesMax: isLikeApache && given === undefined ? Number.MAX_SAFE_INTEGER : bytesMax,
+    keep: snapshotsKeptMin,
+    keepMin: 1,
+    retainMs: retainHours * 3_600_000,
+    bytesMax,
     backups: { zxids: backups, bytesMax },
     // The default snapSizeLimitInKb is early enough for a purge to meet the limit of a large disk.
-    paceBytes: given ?? (isLikeApache || share >= defaults.bytesMax ? Infinity : share),
+    paceBytes: given ?? (share >= defaults.bytesMax ? Infinity : share),
     logBytesMin,
+  };
+}
+
+export function diskPolicy(settings: LiveSettings, volumes: Volumes, backups: readonly number[] = []): DiskPolicy {
+  const { historyRetainHours, historyMaxSizeMb, snapRetainCount } = settings.config;
+  const keep = Math.max(snapshotsKeptMin, snapRetainCount);
+  // With only autopurge.* given, the server behaves as ZooKeeper does until the volume is in danger.
+  const isLikeApache = settings.hasAutopurgeLines && (historyRetainHours ?? historyMaxSizeMb) === undefined;
+  return {
+    ...historyPolicy(historyLimits(settings), volumes, backups),
+    keep,
+    ...(settings.isGiven('snapRetainCount') && { keepMin: keep }),
+    ...(isLikeApache && { bytesMax: Number.MAX_SAFE_INTEGER, paceBytes: Infinity }),
   };
 }

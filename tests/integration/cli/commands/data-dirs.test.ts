@@ -92,7 +92,7 @@ describe('corral purge', () => {
     expect(await corral(['purge', data, '-n'])).toMatchObject({
       code: 0,
       out: `${path.join(data, 'version-2/snapshot.0')}\n`,
-      err: expect.stringMatching(/ignores history.retainHours.*\n1 file would be deleted\n$/) as unknown,
+      err: '1 file would be deleted\n',
     });
     expect((await corral(['purge', data])).code).toBe(2);
     expect((await corral(['purge', data, '--keep', '1', '-y'])).code).toBe(2);

@@ -88,7 +88,7 @@ it.each(ensembles)('follows $kind through kills, TRUNC, SNAP and a purge: $age',
   expect(await unknownAt(leader)).toBe(0);
 
   await leader.stop();
-  expect(await model.run('purge', leader.dataDir)).toMatchObject({ code: 0 });
+  expect(await model.run('purge', leader.dataDir, '--keep', '3')).toMatchObject({ code: 0 });
   await leader.start();
   await ensemble.whole();
   await model.write(20);

@@ -12,7 +12,7 @@ import { apiMembers } from '../api/members.ts';
 
 const hourMs = 3_600_000;
 
-it('keeps 24 hours by default, less within a size, and only the retain count once autopurge is configured', async () => {
+it('keeps 24 hours by default, also after hot changes of autopurge, and less within a size', async () => {
   const scene = await Scene.begin();
   const dir = join(scene.dataDir, 'version-2');
   const snapshots = () => snapshotsIn(readdirSync(dir));
@@ -32,8 +32,15 @@ it('keeps 24 hours by default, less within a size, and only the retain count onc
   expect(await storage()).toMatchObject({ history: { zxid: '0x4', retainMs: 24 * hourMs }, purge: { files: 0 } });
   expect((await scene.corral(['doctor', '-s', `127.0.0.1:${port}`])).out).toContain('history reaches back 25 hours');
   expect((await scene.corral(['doctor', '--data-dir', scene.dataDir])).out).toContain('history reaches back to 0x4');
-  server.settings.change({ 'autopurge.snapRetainCount': '3' });
-  expect(await storage()).toMatchObject({ history: { retainMs: 0 }, purge: { files: 4 } });
+  for (const [key, value] of ['snapRetainCount=3', 'purgeInterval=2', 'purgeInterval=0', 'purgeInterval=1'].map((one) =>
+    one.split('='),
+  )) {
+    const [{ keep }] = server.settings.change({ [`autopurge.${key}`]: value }).changes;
+    expect(keep).toBe(`write autopurge.${key}=${value} and history.retainHours=24 into the configuration file`);
+    expect(await storage()).toMatchObject({ history: { retainMs: 24 * hourMs }, purge: { files: 0 } });
+    expect(server.host.disk.keepsHistory).toBe(true);
+  }
+  expect((await scene.corral(['purge', scene.dataDir, '-n'])).out).toBe('');
   server.settings.change({ 'history.retainHours': '6' });
   await eventually(() => expect(snapshots()).toHaveLength(5));
   server.settings.change({ 'history.maxSizeInMb': '0' });

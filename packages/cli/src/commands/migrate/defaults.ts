@@ -14,7 +14,7 @@ interface OtherDefault {
 const otherDefaults: readonly OtherDefault[] = [
   {
     key: 'autopurge.purgeInterval',
-    text: 'Corral deletes old snapshots and logs at its start and every hour; 0 keeps them',
+    text: "Corral deletes its own snapshots and logs after a day, and keeps ZooKeeper's; 0 keeps all",
   },
   {
     key: '4lw.commands.whitelist',

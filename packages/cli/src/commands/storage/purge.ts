@@ -1,4 +1,4 @@
-// corral purge <dataDir>: manual cleanup, for servers with autopurge.purgeInterval=0.
+// corral purge <dataDir>: deletes what a server leaves to the operator, and more on request.
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
@@ -16,7 +16,7 @@ import { existing } from '../../lib/data-files.ts';
 
 interface PurgeFlags {
   readonly dataLogDir?: string;
-  readonly keep: string;
+  readonly keep?: string;
   readonly dryRun?: boolean;
   readonly setAside?: boolean;
 }
@@ -28,14 +28,14 @@ export function registerPurge(program: Command, context: Context): void {
     .command('purge')
     .argument('<dataDir>', 'the dataDir of a server, which may be running')
     .option('--data-log-dir <dir>', 'the dataLogDir of the server, if it differs from dataDir')
-    .option('--keep <n>', 'valid snapshots to keep, with the logs after them; at least 3', '3')
+    .option('--keep <n>', 'keep only n valid snapshots (at least 3) and their logs, whatever history and backups need')
     .option('--set-aside', 'delete the directories damaged-*, differing-* and discarded-* instead')
     .option('-n, --dry-run', 'list the files without deleting them')
-    .description('delete old snapshots and logs; snapshots that cannot be read do not count as kept')
+    .description('delete the snapshots and logs from before a takeover, and those that history and backups do not need')
     .action(async (dataDir: string, flags: PurgeFlags, command: Command) => {
       const globals = globalsOf(command);
-      const keep = parseCount(flags.keep);
-      if (keep < keepMin)
+      const keep = flags.keep === undefined ? undefined : parseCount(flags.keep);
+      if (keep !== undefined && keep < keepMin)
         throw new UsageError(`--keep must be at least ${keepMin}: a snapshot may turn out to be damaged`);
       const { dataLogDir } = existing({ dataDir, dataLogDir: flags.dataLogDir });
       const dirs = { snapDir: path.join(dataDir, 'version-2'), logDir: path.join(dataLogDir ?? dataDir, 'version-2') };
@@ -49,8 +49,11 @@ export function registerPurge(program: Command, context: Context): void {
           context,
           `this may be the only copy of some writes: ${files.map((file) => path.basename(file)).join(', ')}`,
         );
-      else if (files.length > 0)
-        warn(context, `purge ignores history.retainHours: history and undo will reach back only ${keep} snapshots`);
+      else if (files.length > 0 && keep !== undefined)
+        warn(
+          context,
+          `history and undo will reach back only ${keep} snapshots, and a backup that is behind gets a gap`,
+        );
       if (files.length > 0 && isAside && isSetAside(new NodeFiles(), dirs.snapDir))
         warn(
           context,

@@ -20,6 +20,7 @@ import { measureDisk } from '../../../storage/disk-usage.ts';
 import { diskPolicy, reachOf } from '../../../storage/retention.ts';
 import { readdir, stat } from '../../../storage/snapshot-disk.ts';
 import { checkSnapshot } from '../../../storage/snapshot-files.ts';
+import { takenOverFiles } from '../../../storage/takeover-files.ts';
 import type { Call } from '../context/call.ts';
 import { LogFileReader } from '../../../storage/log-file-reader.ts';
 import { isDamage } from '../../../storage/log-index.ts';
@@ -61,6 +62,7 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
     logsFrom,
   });
   const obsolete = new Set([...plan.snapshots, ...plan.logs]);
+  for (const { name } of await takenOverFiles({ snapDir, logDir })) obsolete.delete(name);
   const sums = { snapshot: { files: 0, bytes: 0 }, log: { files: 0, bytes: 0 }, purge: { files: 0, bytes: 0 } };
   for (const [kind, dir, files] of [['snapshot', snapDir, snapshots] as const, ['log', logDir, logs] as const]) {
     for (const { name, zxid } of files) {
