@@ -174,6 +174,18 @@ test('a silent client whose backlog the server cannot finish in time is disconne
   expect([client.isClosed, isAlive(world, client)]).toEqual([true, true]);
 });
 
+test('without a budget, a forwarded write renews its session before the learner reports it', () => {
+  const cluster = new MemoryCluster(3, 1);
+  cluster.start();
+  const leader = cluster.elect();
+  const clients = [...cluster.nodes.values()].map((node) => node.connect({ timeoutMs: 2000 }));
+  for (let ms = 0; ms < 1000; ms += stepMs) cluster.pass(stepMs);
+  const deadlines = () => clients.map(({ session }) => leader.member.inspect().sessions.get(session)!.deadline);
+  const before = Math.max(...deadlines());
+  for (const client of clients) client.setData('/', 'x');
+  expect(Math.min(...deadlines())).toBeGreaterThan(before);
+});
+
 test('a closeSession does not wait for the budget, and follows the requests before it', () => {
   const world = worldOf({ perAddress: 1 });
   const client = world.connect();

@@ -142,6 +142,8 @@ export class Proposals {
     if (session === undefined ? !this.#mayBeLocal(id) : session.closing) return errorCodes.SessionExpired;
     if (session !== undefined) {
       if (!this.#parts.holders.claim(id, learner)) return errorCodes.SessionMoved;
+      // The learner's report of its live clients may wait behind this write. But a delayed write may be a dead client's.
+      if (!this.#ctx.throttle.budgets.delay) sessions.touch(session);
       if (opcode === opcodes.closeSession) {
         session.closing = true;
         this.closeSession(undefined, cxid, id);
