@@ -57,6 +57,7 @@ it('probes, metrics and admin commands answer over HTTP', async () => {
   const on = 'zk1';
   expect(await manual.run('monitoring', '8080/readyz', { on })).toBe('ok\nok\n');
   expect(await manual.run('monitoring', '8080/metrics', { on })).toMatch(/^znode_count/m);
+  expect(await manual.run('admin-port', '--unix-socket', { on })).toContain('"snapshots"');
 
   const { code } = snippet('monitoring', 'scrape_configs');
   const [, scheme] = /scheme: (\w+)/.exec(code)!;

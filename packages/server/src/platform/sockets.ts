@@ -58,8 +58,9 @@ const socketsIn = (dir: string, short: string, close: () => void): SocketDir => 
     await once(server.on('connection', refuse).listen(join(short, temporary)), 'listening');
     const file = join(dir, temporary);
     try {
-      const isShared = group !== undefined && (fs.statSync(file).mode & 0o040) !== 0;
-      if (isShared) fs.chownSync(file, -1, group);
+      const { mode, gid } = fs.statSync(file);
+      const isShared = group !== undefined && (mode & 0o040) !== 0;
+      if (isShared && gid !== group) fs.chownSync(file, -1, group);
       fs.chmodSync(file, isShared ? 0o660 : 0o600);
       if ((fs.statSync(file).mode & 0o007) !== 0) throw new Error(`${dir} does not keep the modes of its files`);
       // Connections are accepted in order, so all earlier ones are refused once this one is.

@@ -36,7 +36,7 @@ export function callerOf(request: FastifyRequest, config: Config): Caller {
   return { ...shown, callerAddress: address, subject };
 }
 
-export function credentialOf({ authorization, callerAddress: address, subject, files }: Caller): Credential {
+function credentialOf({ authorization, callerAddress: address, subject, files }: Caller): Credential {
   // No web page can reach an admin socket, so the header is not needed there.
   const header = authorization ?? (files === undefined ? '' : 'ip');
   const [, scheme, credential] = /^([^ ]*)(.*)$/s.exec(trim(header))!;
@@ -85,7 +85,7 @@ function refusal(config: Config, { advice, ...rest }: Omit<Required<Refused>, 'k
   return { kind: 'refused', ...rest, ...(adminAcceptsClients(config) && { advice }) };
 }
 
-export function denial(config: Config, needed: Right): Refused {
+function denial(config: Config, needed: Right): Refused {
   const isLevelEnough = (needed === 'inspect' || needed === 'change') && config.consoleMode !== 'off';
   const isForGroup = needed !== 'change' && needed !== 'restore';
   const ways = [
