@@ -13,7 +13,7 @@ const readAheadBytesMax = 1 << 20;
 
 /**
  * While the memory for delayed requests is short, a socket is still read this much in each eighth of the session timeout.
- * Linux buffers about 10 MiB on the way, and what a dead client has left there renews its session. kazoo also disconnects
+ * Linux buffers 10 to 36 MiB on the way, and what a dead client has left there renews its session. kazoo also disconnects
  * if it cannot write for the timeout divided by the number of servers.
  */
 const pace = { bytes: 2 << 20, perTimeout: 8 };
