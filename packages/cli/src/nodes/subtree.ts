@@ -109,6 +109,10 @@ function copied(path: string, { data, hasData, stat }: Data, { acl, details }: D
   };
 }
 
+/** Only a move keeps a type: a safety copy or a mirror must not expire, and another ensemble may not support TTLs. */
+export const asPersistent = (node: CopiedNode): CopiedNode =>
+  node.type === 'persistent' ? node : { ...node, type: 'persistent', ttl: undefined, hidesKind: true };
+
 /** Creates the missing ancestors of a path as persistent nodes. */
 export async function createParents(client: Client, path: string, call: CallOptions): Promise<void> {
   let parent = '/';

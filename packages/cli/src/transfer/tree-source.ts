@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises';
 import { ZkError } from '@corral/client';
 import { accessPath } from '@corral/core';
 import type { Context } from '../lib/context.ts';
-import { below, isWithin, readNodes } from '../nodes/subtree.ts';
-import type { Copied, CopiedNode } from '../nodes/subtree.ts';
+import { asPersistent, below, isWithin, readNodes } from '../nodes/subtree.ts';
+import type { Copied } from '../nodes/subtree.ts';
 import { warn } from '../lib/user-input.ts';
 import { withClient } from '../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../connection/with-client.ts';
@@ -126,12 +126,6 @@ async function hasRules({ client, call }: Task): Promise<boolean> {
     if (ZkError.is(error, 'NoAuth')) return true;
     throw error;
   }
-}
-
-/** A mirror of such a node would expire while its source lives, and another ensemble may not support the type. */
-function asPersistent(node: CopiedNode): CopiedNode {
-  if (node.type === 'persistent') return node;
-  return { ...node, type: 'persistent', ttl: undefined, hidesKind: true };
 }
 
 export async function readTree(task: Task, path: string, context: Context, denied?: Set<string>): Promise<Copied> {

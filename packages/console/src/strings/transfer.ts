@@ -36,8 +36,8 @@ export const t = strings({
     (count: string) => `其中有 ${count} 个临时节点。正在运行的客户端会失去这些锁或注册信息。`,
   ],
   lostKinds: [
-    'If the server hides its type, the copy of a container or TTL node is persistent, so it is never deleted automatically. Apache ZooKeeper hides these types.',
-    '如果服务器不公开节点类型，容器节点和 TTL 节点的副本就是持久节点，不会被自动删除。Apache ZooKeeper 不公开这两种类型。',
+    'The copy of a container or TTL node is persistent, so it is never deleted automatically. Only a move keeps these types, and not on Apache ZooKeeper.',
+    '容器节点和 TTL 节点的副本是持久节点，不会被自动删除。只有移动会保留这两种类型，在 Apache ZooKeeper 上则同样不保留。',
   ],
   typeCount: [
     (count: number) => `Type ${count}, the number of selected nodes, to confirm`,

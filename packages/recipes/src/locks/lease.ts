@@ -280,7 +280,7 @@ export class Lease {
 
 const epochOf = (zxid: bigint): bigint => zxid >> 32n;
 
-/** Corral's restores recognize these names, and leave such nodes out. */
+/** A restore of a subtree recognizes these names, and leaves such nodes out. */
 const markerName = ({ czxid, mzxid }: Stat): string =>
   `z-${czxid.toString(16)}${epochOf(mzxid) === epochOf(czxid) ? '' : `-${epochOf(mzxid).toString(16)}`}`;
 

@@ -21,7 +21,7 @@ export { restoreGoal, undoGoal } from './goals.ts';
 export { findLostEphemerals } from './lost-ephemerals.ts';
 export { nodeAt, pathsFrom, writesOf } from './nodes.ts';
 export type { NodeState, NodeTxn, Revision, Tree, TxnInfo } from './nodes.ts';
-export { dataOfNextId, isLeaseMarker, listsIds, marksOf, nextIdIn } from './recipe-nodes.ts';
+export { dataOfNextId, listsIds, marksOf, nextIdIn } from './recipe-nodes.ts';
 export { DeleteLog } from './recovery/delete-log.ts';
 export { deletionsIn } from './recovery/deletions.ts';
 export type { Deletion, DeletionFilter } from './recovery/deletions.ts';

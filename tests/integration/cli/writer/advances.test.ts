@@ -19,6 +19,15 @@ it('a copy advances 1,000 numbers in all, first those of copied sequential child
   expect(await take()).toBeGreaterThanOrEqual(700);
 });
 
+it('a copy of many named children needs no choice, neither at first nor when more have come', async () => {
+  const { write } = await scene(leader);
+  for (const count of [1100, 2300]) {
+    const children = Array.from({ length: count }, (_, at) => [`/child-${at}`, {}]);
+    const { warnings } = await write({ '': { sequence: count }, ...Object.fromEntries(children) }, copy);
+    expect(warnings).toEqual([]);
+  }
+});
+
 it.each([
   ['copy', copy, 1002],
   ['move', { goal: { mode: 'move' } }, 100_002],

@@ -118,6 +118,14 @@ describe('under ACLs', () => {
     expect(nodes).toMatchObject([{ type: 'container' }, { type: 'ttl', ttl: 2 ** 33 }]);
   });
 
+  it.each(['cp', 'sync', "the console's copy"])('%s makes no copy that expires', async (name) => {
+    const { ann, from, to } = await scene('open', 'open');
+    await ann.create(`${from}/ttl`, '', { mode: 'ttl', ttl: 2 ** 33 });
+    expect(await copies[name](from, to)).toBeUndefined();
+    const { czxid } = (await ann.get(`${to}/ttl`)).stat;
+    expect((await as(`export ${to}/ttl --at 0x${czxid.toString(16)}`)).out).toContain('"type": "persistent"');
+  });
+
   it('masked hashes prove no equal ACL, unless the writer is the only reader', async () => {
     const { ann, from, to, db } = await scene('creatorAll', 'open');
     const rule = async (user: string, perms: string) => `${(await as(`acl hash ${user}`)).out.trim()}:${perms}`;

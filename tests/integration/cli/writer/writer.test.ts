@@ -102,7 +102,7 @@ describe('the commands', () => {
     await run(`create /${verb}`);
     await run(`create /${verb}-box --mode container`);
     expect((await corral([verb, `/${verb}`, `/${verb}-new`])).err).not.toContain('warning');
-    expect(/warning: .*TTL/.test((await corral([verb, `/${verb}-box`, `/${verb}-box-new`])).err)).toBe(verb === 'sync');
+    expect(/warning: .*TTL/.test((await corral([verb, `/${verb}-box`, `/${verb}-box-new`])).err)).toBe(verb !== 'mv');
   });
 });
 

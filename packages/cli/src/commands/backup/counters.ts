@@ -4,14 +4,14 @@ import type { RestoredState } from '@corral/core';
 import { decodeText, parentPath } from '@corral/protocol';
 import { describeGap, isGap, readForward, readSnapshot, recordsOf, writesOf } from '@corral/server/history';
 import type { Archive } from '@corral/server/history';
-import type { RecipeRepair } from './recipes.ts';
+import type { IdCounters } from './ids.ts';
 import { txnOf } from './source.ts';
 
 /** Raises each counter to the highest that its path has in the rest of the backup. Returns the sum of the increases. */
 export async function raiseCounters(
   { tree }: RestoredState,
   archive: Archive,
-  recipes: RecipeRepair,
+  ids: IdCounters,
   notify: (text: string) => void,
 ): Promise<number> {
   let sum = 0;
@@ -26,7 +26,7 @@ export async function raiseCounters(
       for (const record of recordsOf(item)) {
         const writes = writesOf(txnOf(record).txn);
         for (const write of writes) if (write.kind === 'create') raise(parentPath(write.path), write.parentCversion);
-        recipes.sawLater(writes);
+        ids.sawLater(writes);
       }
       continue;
     }

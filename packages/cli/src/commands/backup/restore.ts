@@ -15,7 +15,7 @@ import { readCatalog } from './catalog.ts';
 import type { Catalog } from './catalog.ts';
 import type { Outline } from './chain.ts';
 import { raiseCounters } from './counters.ts';
-import { RecipeRepair, applyWrites, repairText } from './recipes.ts';
+import { IdCounters, applyWrites, writeText } from './ids.ts';
 import { chainFor, onwardsFrom, predecessorOf } from './restore-point.ts';
 import type { Point } from './restore-point.ts';
 import { hashOf } from './objects.ts';
@@ -51,15 +51,15 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   if (problem !== undefined && options.ignoreDigests !== true)
     throw new Error(`${problem}: restore to an earlier point, or accept this tree with --ignore-digests`);
   const reached = formatZxid(state.tree.lastZxid);
-  const recipes = new RecipeRepair();
-  const raised = options.counters === false ? 0 : await keepCounters(restoring, catalog, chain.history, state, recipes);
-  const skippedEpochs = options.counters === false ? 0 : epoch - (await lastEpochOf(catalog, chain.history));
-  const repairs = recipes.writesFor(state, skippedEpochs);
+  const ids = new IdCounters();
+  const raised = options.counters === false ? 0 : await keepCounters(restoring, catalog, chain.history, state, ids);
+  const skippedEpochs = epoch - (await lastEpochOf(catalog, chain.history));
+  const idWrites = options.counters === false ? [] : ids.writesFor(state, skippedEpochs);
   // Members restored to different trees by mistake must get different zxids, so that the leader resynchronizes them.
-  const content = `${chain.history} ${reached}${raised === 0 ? '' : ` ${raised}`}${repairs.map(repairText).join('')}`;
+  const content = `${chain.history} ${reached}${raised === 0 ? '' : ` ${raised}`}${idWrites.map(writeText).join('')}`;
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(content, 6), 16));
   const sessionsEnded = resetSessionsAndConfig(state, zxid, time);
-  applyWrites(state, repairs, zxid, time);
+  applyWrites(state, idWrites, zxid, time);
   const file = join(directory, snapshotFileName(zxid));
   // Parent directories get the default mode, not 0700, because the server may run as another user.
   await makeDirectories(dirname(options.dataDir));
@@ -78,12 +78,12 @@ async function keepCounters(
   catalog: Catalog,
   history: string,
   state: RestoredState,
-  recipes: RecipeRepair,
+  ids: IdCounters,
 ): Promise<number> {
   const later = await countSegmentsAfter(catalog, history, state.tree.lastZxid);
   if (later >= manySegments)
     notify(`reading ${later} later segments, so that no sequence number is issued again; --no-counters skips that`);
-  return raiseCounters(state, await openArchive(catalog, history, Infinity), recipes, notify);
+  return raiseCounters(state, await openArchive(catalog, history, Infinity), ids, notify);
 }
 
 async function refuseUsed(directory: string): Promise<void> {

@@ -61,6 +61,7 @@ export function writerTree(requests: Requests, chroot: string, bytesMax: number,
     identities: () => write((tree) => tree.identities()),
     withKey: (key) => write(() => keyedSession(requests, key)),
     audiences: (paths) => scan(paths, (tree, path) => tree.audiences([path]), noBytes),
+    copiesAsPersistent: true,
     interrupted: () => link.stopping.signal,
     error: writerErrors(() => link.loginAdvice),
   };

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { destination, source, printResult } from './copy-options.ts';
 import type { CopyFlags } from './copy-options.ts';
+import { asPersistent } from '../../nodes/subtree.ts';
 import { addAclOptions } from '../../transfer/acl-options.ts';
 import { announcePlan } from '../../transfer/check-plan.ts';
 import { throwWithChoices } from '../../transfer/copy.ts';
@@ -24,7 +25,7 @@ export function registerCp(program: Command, context: Context): void {
       const globals = globalsOf(command);
       const count = await withClient(globals, 'one command', async (task) => {
         const found = await source(task, from, to, flags, context);
-        const { goal, live } = await destination(task, found, to, flags);
+        const { goal, live } = await destination(task, { ...found, nodes: found.nodes.map(asPersistent) }, to, flags);
         const plan = await planOf(goal, live).catch(throwWithChoices);
         const checked = await announcePlan(task, plan, context, flags);
         await writePlan(task, checked, context, { resume: 'repeat the command with --overwrite' });

@@ -38,6 +38,8 @@ export interface LiveTree {
   withKey(key: Key): Promise<KeyedSession>;
   /** The audience of each path, even of a missing node. Undefined also if the server does not tell it. */
   audiences(paths: readonly string[]): Promise<(string | undefined)[]>;
+  /** True if the copies and exports of container and TTL nodes are persistent, as in the CLI. A move keeps types. */
+  readonly copiesAsPersistent?: boolean;
   /** Aborts when the user stops the process. It is called only by a run that must clean up first. */
   readonly interrupted?: () => AbortSignal;
   /** Called for each transaction, whether or not it commits. */

@@ -5,7 +5,7 @@ import type { Warning } from './goal.ts';
 
 const texts: Readonly<Record<Warning['reason'], (paths: string) => string>> = {
   types: (paths) =>
-    `any TTL or container node becomes persistent in ${paths}: a sync omits these types, and a server may hide them from clients`,
+    `any TTL or container node becomes persistent in ${paths}: only a move keeps these types, and only if the server tells them`,
   counterUnknown: (paths) =>
     `the source has no sequence counter for ${paths}; if the numbered children are sequential, their numbers may be issued again`,
   counterLarge: (paths) =>

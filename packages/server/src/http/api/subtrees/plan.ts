@@ -16,7 +16,7 @@ import { fullPath } from '../common/chroot.ts';
 import type { TreeCall } from '../context/call.ts';
 import { checkForCaller } from '../operations/plans.ts';
 import { liveNodeBytes, memoryMax } from '../operations/session-tree.ts';
-import { importedNodes, maskedData, readSource, readSubtrees, topsOf } from './source.ts';
+import { importedNodes, maskedData, readCopied, readSource, readSubtrees, topsOf } from './source.ts';
 
 type Change<A> = Extract<SubtreeChange, { action: A }>;
 
@@ -29,7 +29,7 @@ export async function planChange(change: SubtreeChange, call: TreeCall): Promise
   if (change.to === change.path || tops.some((top) => isWithin(change.to, top)))
     throw new ProblemError('BadRequest', `the destination ${change.to} is the source, or inside it`);
   if (change.action === 'move') return planMove(tops, change, call);
-  const { nodes, skipped } = await readSource(change, call);
+  const { nodes, skipped } = await readCopied(change, call);
   return { ...(await planCopy(nodes, change, call)), skipped };
 }
 

@@ -93,8 +93,20 @@ export async function readSource(
   return { live, nodes, skipped, denied };
 }
 
+/** Like `readSource`, for a copy or an export. */
+export async function readCopied(
+  selection: Parameters<typeof readSource>[0],
+  call: TreeCall,
+): ReturnType<typeof readSource> {
+  const found = await readSource(selection, call);
+  if (call.tree.live(memoryMax).copiesAsPersistent !== true) return found;
+  const asPersistent = (node: SourceNode): SourceNode =>
+    node.kind === 'persistent' ? node : { ...node, kind: 'persistent', ttlMs: 0, hidesKind: true };
+  return { ...found, nodes: found.nodes.map(asPersistent) };
+}
+
 export async function exportOf(request: Export, call: TreeCall): Promise<RouteOutput<'POST /subtree/export'>> {
-  const { nodes, skipped, denied } = await readSource(request, call);
+  const { nodes, skipped, denied } = await readCopied(request, call);
   const rowOf = async (node: SourceNode): Promise<ExportedNode> => {
     const { path, kind, ttlMs, data: bytes, acl, audience, sequence } = node;
     const stat = await call.tree.peek(absolutePath(request.path, path));

@@ -1,15 +1,17 @@
-// Keeps a restored backup from breaking what `ids` and `lease` promise.
+// Raises the counters of the recipe `ids` in a restored backup, so that no id is issued twice.
 
 import type { RestoredState } from '@corral/core';
 import { parentPath } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { dataOfNextId, isLeaseMarker, listsIds, marksOf, nextIdIn, pathsFrom } from '@corral/server/history';
+import { dataOfNextId, listsIds, marksOf, nextIdIn, pathsFrom } from '@corral/server/history';
 import type { NodeTxn } from '@corral/server/history';
+
+type SetData = Extract<NodeTxn, { kind: 'setData' }>;
 
 /** No backup shows the ids that were issued after its end. So each epoch that a restore skips also skips this many. */
 const idsPerEpoch = 10n ** 9n;
 
-export class RecipeRepair {
+export class IdCounters {
   /** The highest next id of each counter of ids. */
   readonly #nextIds = new Map<string, bigint>();
 
@@ -21,17 +23,15 @@ export class RecipeRepair {
     if (marks.path === marksOf(counter.path) && listsIds(marks.data)) this.#saw(counter.path, counter.data);
   }
 
-  /** The writes that drop the markers of leases, and raise the counters of ids unless `skippedEpochs` is 0. */
-  writesFor({ tree }: RestoredState, skippedEpochs: number): NodeTxn[] {
-    const writes: NodeTxn[] = [];
+  /** The writes that raise the counters. */
+  writesFor({ tree }: RestoredState, skippedEpochs: number): SetData[] {
     for (const path of pathsFrom(tree, '/')) {
-      if (!path.endsWith('/marks') && !path.includes('/z-')) continue;
-      const [node, parent] = [tree.find(path), parentPath(path)];
-      if (isLeaseMarker(path, tree.czxid(tree.find(parent))) && tree.childCount(node) === 0)
-        writes.push({ kind: 'delete', code: 2, path });
-      else if (path === marksOf(parent) && listsIds(tree.data(node))) this.#saw(parent, tree.data(tree.find(parent)));
+      const parent = parentPath(path);
+      if (path === marksOf(parent) && listsIds(tree.data(tree.find(path))))
+        this.#saw(parent, tree.data(tree.find(parent)));
     }
-    for (const [path, next] of skippedEpochs === 0 ? [] : this.#nextIds) {
+    const writes: SetData[] = [];
+    for (const [path, next] of this.#nextIds) {
       const node = tree.find(path);
       if (node < 0 || nextIdIn(tree.data(node)) === undefined) continue;
       const data = dataOfNextId(next + BigInt(skippedEpochs) * idsPerEpoch);
@@ -46,9 +46,8 @@ export class RecipeRepair {
   }
 }
 
-export function applyWrites(state: RestoredState, writes: readonly NodeTxn[], zxid: Zxid, time: number): void {
+export function applyWrites(state: RestoredState, writes: readonly SetData[], zxid: Zxid, time: number): void {
   for (const write of writes) state.apply({ clientId: 0n as SessionId, cxid: 0, zxid, time }, write);
 }
 
-export const repairText = (write: NodeTxn): string =>
-  ` ${write.path} ${write.kind === 'setData' ? String(nextIdIn(write.data)) : 'deleted'}`;
+export const writeText = ({ path, data }: SetData): string => ` ${path} ${String(nextIdIn(data))}`;
