@@ -17,6 +17,21 @@ describe.each([
   concurrencyTests(one);
 });
 
+it.each([31, 2 | 16, 2])('writes no value under an ACL that is newer than the plan (perms %i)', async (perms) => {
+  const { top, app, write } = await scene(leader);
+  const acl = [{ scheme: 'ip', id: '127.0.0.1', perms: 31 }];
+  await app.create(top, 'old', { acl });
+  const opened = [
+    { scheme: 'ip', id: '127.0.0.1', perms },
+    { scheme: 'ip', id: '192.0.2.1', perms: 1 },
+  ];
+  const between = async (done: number) => void (done === 0 && (await app.setAcl(top, opened)));
+  const run = { goal: { mode: 'copy' }, only: 'content', between } as const;
+  await expect(write({ '': { data: 'secret', acl } }, run)).rejects.toThrow('has a newer ACL');
+  const { tree } = corral.server.server.host.engine.inspect();
+  expect(tree.version(tree.find(top))).toBe(0);
+});
+
 it('the leader refuses a node that is recreated after the last read', async () => {
   const { top, app, write, text } = await scene(leader);
   await app.create(top);
