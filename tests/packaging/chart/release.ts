@@ -171,7 +171,7 @@ export class Release {
   /** Runs `work` under client load, and fails if fewer than `count` servers are running at any time. */
   async keeping(count: number, work: () => Promise<unknown>): Promise<void> {
     let fewest = Infinity;
-    const isUp = ({ log }: Pod): boolean => log.includes('admin server ready') && !log.includes('stopping: writes');
+    const isUp = ({ log }: Pod): boolean => log.lastIndexOf('admin server ready') > log.lastIndexOf('stopping: writes');
     const timer = setInterval(() => (fewest = Math.min(fewest, this.servers.filter(isUp).length)), 50);
     await this.underLoad(work).finally(() => clearInterval(timer));
     expect(fewest, 'the fewest running servers').toBeGreaterThanOrEqual(count);

@@ -44,6 +44,15 @@ test('a release on IPv6 with TLS and logins is upgraded, backed up and restored'
     await release.verify(1, bob);
     await release.verify(1, await login(release, 'ann'));
   });
+  await step('a rollback brings no removed user back, and the others keep their passwords', async () => {
+    const [ann, bob] = [await login(release, 'ann'), await login(release, 'bob')];
+    await release.upgrade({ auth: auth('bob') });
+    await release.helm(['rollback', 'corral']);
+    await release.rolledOut();
+    await release.verify(1, bob);
+    const { host, port, ...security } = await release.endpoint(0, ann);
+    await expect(connect(`${host}:${port}`, { timeout: 60_000, ...security })).rejects.toThrow(/Auth/);
+  });
   await step('a renewed certificate is used without a restart', async () => {
     const pod = await release.pod(0);
     const { data } = (await render({ tls })).find(({ metadata }) => metadata.name === 'corral-client-crt')!;
