@@ -142,7 +142,9 @@ describe('shipping', () => {
     const directory = join(scene.dataDir, 'version-2');
     for (const name of readdirSync(directory)) if (/^(log\.|newestLog)/.test(name)) rmSync(join(directory, name));
     await scene.start({ 'admin.rateLimiterIntervalInMS': 3_600_000 });
-    await scene.corral(['snapshot', 'save', join(scene.dir, 'uses-up-the-rate'), '--admin', scene.admin]);
+    // This uses up the backup's rate limit, which the server waives at a gap.
+    await scene.shipWithCode(1);
+    rmSync(join(scene.location, (await scene.rows())[1].chain), { recursive: true });
     expect((await scene.shipWithCode(1)).err).toContain('the backup has a gap');
     for (const point of [`--zxid=${zxid}`, `--time=${time}`])
       expect(await scene.restore(point)).toMatchObject(failing(1, 'does not cover'));

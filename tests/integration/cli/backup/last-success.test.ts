@@ -10,8 +10,7 @@ async function lastSuccess({ admin }: Scene): Promise<number | undefined> {
 }
 
 it('reports a success, also without new writes, but no run that fetched the log and then failed', async () => {
-  const limited = { 'admin.rateLimiterIntervalInMS': 3_600_000 };
-  const scene = await Scene.begin(limited);
+  const scene = await Scene.begin();
   expect(await lastSuccess(scene)).toBeUndefined();
   const began = Math.floor(Date.now() / 1000);
   await scene.ship();
@@ -19,11 +18,11 @@ it('reports a success, also without new writes, but no run that fetched the log 
   expect(await lastSuccess(scene)).toBeLessThanOrEqual(Date.now() / 1000);
 
   await scene.stop();
-  await scene.start(limited);
+  // This server sends its log, but no snapshot.
+  await scene.start({ 'serializeLastProcessedZxid.enabled': false });
   await scene.set('second');
-  expect(await scene.corral(['snapshot', 'save', scene.dir, '--admin', scene.admin])).toMatchObject({ code: 0 });
   const failed = await scene.backup('run', '--admin', scene.admin, '--snapshot-every', '1ms');
-  expect(failed).toMatchObject(failing(1, 'one snapshot in five minutes'));
+  expect(failed).toMatchObject(failing(1, 'serializeLastProcessedZxid.enabled is false'));
   expect([await scene.restoredValue(), await lastSuccess(scene)]).toEqual(['second', undefined]);
   await scene.ship();
   expect(await lastSuccess(scene)).toBeGreaterThanOrEqual(began);

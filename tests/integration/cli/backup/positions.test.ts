@@ -94,5 +94,5 @@ it('a first run is not held up by the download limit of other callers', async ()
   expect(await save()).toMatchObject({ code: 0 });
   await scene.ship();
   expect((await save()).code).not.toBe(0);
-  expect((await scene.backup('run', '--admin', scene.admin, '--snapshot-every', '1ms')).code).not.toBe(0);
+  expect((await scene.shipWithCode(1, '--snapshot-every', '1ms')).err).toContain('one snapshot in five minutes');
 });
