@@ -1,6 +1,6 @@
 // Sends a four-letter word to every server of --server, or the equivalent command to their AdminServers.
 
-import { fourLetterWord, reasonOf, refusalIn, whyNotServing } from '@corral/server/cluster';
+import { fourLetterWord, isHiddenName, reasonOf, refusalIn, whyNotServing } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
 import type { AdminResult, Answer, Port } from '@corral/server/cluster';
 import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
@@ -102,7 +102,9 @@ async function askClientPort(word: string, endpoint: Port, ports: AdminPorts): P
   if (refusalIn(text) === 'not whitelisted') return askOwnAdminPort(word, endpoint, ports);
   if (isUnserved(word, text)) return unserved(server, text);
   if (isList && !/^\s*(\/|$)/.test(text)) return new Error(`${server}: invalid response to ${word}`);
-  return { server, text, json: null };
+  // A word cannot prove that its caller may read the data files, but the admin socket does.
+  const fuller = isList && text.split('\n').some(isHiddenName) && (await askOwnAdminPort(word, endpoint, ports));
+  return fuller && !(fuller instanceof Error) ? fuller : { server, text, json: null };
 }
 
 /** Stands in for a word that is not in the whitelist. */
