@@ -86,7 +86,8 @@ export const routes: Table = {
     posting({ path: '/app' }, 'value'),
   ],
   'POST /subtree/plan': [
-    posting({ change: copy }, 'name'),
+    // Both the plan, and its refusal under access rules, name the copy.
+    { ...posting({ change: copy }, 'name'), refused: /\/open\/copy\/key/ },
     posting({ change: { action: 'delete', path: '/vault' } }, 'name'),
     posting({ change: { action: 'import', to: '/app/key', nodes: '{"path":""}', existing: 'overwrite', acl: false } }),
   ],

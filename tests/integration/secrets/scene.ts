@@ -20,7 +20,7 @@ import { secrets } from './secrets.ts';
 import type { Secret } from './secrets.ts';
 
 export const protections = ['ACLs', 'ACLs and a closed root', 'access rules'] as const;
-export type Protection = (typeof protections)[number];
+type Protection = (typeof protections)[number];
 
 export const logins = { superuser: 'super:s3cond', owner: 'alice:w0nder', operator: 'bob:bu1lder' };
 /** The secrets are open to this address too, because a word or a scrape has no login. */
