@@ -17,7 +17,7 @@ export { hardMemoryLimit, isOutOfMemory, memoryHigh } from './memory.ts';
 export { makePrivateDirectory, newFileMode, newFileModeSync, protectSecret, readingGroupOf } from './permissions.ts';
 export { describeProcess, hasLostParent, isAlive, startTicksOf } from './processes.ts';
 export { acceptStopRequests, acceptsStopRequests, apartFromTerminal, killTree, requestStop } from './signals.ts';
-export { openSocketDir, isListening, isUnbound } from './sockets.ts';
+export { openSocketDir, isListening, isUnbound, removeSocket } from './sockets.ts';
 export type { SocketDir } from './sockets.ts';
 export { errorCode, isWindows } from './system.ts';
 export { asUser, canActAs, checkWritable } from './users.ts';

@@ -45,6 +45,24 @@ export function openSocketDir(dir: string): SocketDir | undefined {
   }
 }
 
+/**
+ * After a plain `statSync` of a socket, the next `realpathSync` of Node 20 resolves no symlink, so that an import loads a
+ * second copy of a linked package. A bigint stat uses another buffer.
+ */
+function socketStat(file: string): { mode: number; gid: number } {
+  const { mode, gid } = fs.statSync(file, { bigint: true });
+  return { mode: Number(mode), gid: Number(gid) };
+}
+
+/** A missing one is no error. `rmSync` would stat it; see `socketStat`. */
+export function removeSocket(file: string): void {
+  try {
+    fs.unlinkSync(file);
+  } catch (error) {
+    if (!hasCode(error, 'ENOENT')) throw error;
+  }
+}
+
 const socketsIn = (dir: string, short: string, close: () => void): SocketDir => ({
   dir,
   addressOf: (name) => join(short, name),
@@ -58,17 +76,17 @@ const socketsIn = (dir: string, short: string, close: () => void): SocketDir => 
     await once(server.on('connection', refuse).listen(join(short, temporary)), 'listening');
     const file = join(dir, temporary);
     try {
-      const { mode, gid } = fs.statSync(file);
+      const { mode, gid } = socketStat(file);
       const isShared = group !== undefined && (mode & 0o040) !== 0;
       if (isShared && gid !== group) fs.chownSync(file, -1, group);
       fs.chmodSync(file, isShared ? 0o660 : 0o600);
-      if ((fs.statSync(file).mode & 0o007) !== 0) throw new Error(`${dir} does not keep the modes of its files`);
+      if ((socketStat(file).mode & 0o007) !== 0) throw new Error(`${dir} does not keep the modes of its files`);
       // Connections are accepted in order, so all earlier ones are refused once this one is.
       await once(connect(join(short, temporary)).resume(), 'close');
       server.off('connection', refuse);
       fs.renameSync(file, join(dir, name));
     } catch (error) {
-      fs.rmSync(file, { force: true });
+      removeSocket(file);
       throw error;
     }
   },

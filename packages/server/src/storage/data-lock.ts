@@ -12,7 +12,14 @@ import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isListening, isUnbound, openSocketDir, recoverReplacedFiles, startTicksOf } from '../platform/index.ts';
+import {
+  isListening,
+  isUnbound,
+  openSocketDir,
+  recoverReplacedFiles,
+  removeSocket,
+  startTicksOf,
+} from '../platform/index.ts';
 import type { SocketDir } from '../platform/index.ts';
 import { errorCode, temporaryName } from './node-files.ts';
 
@@ -43,7 +50,7 @@ export async function lockDataDir(dir: string): Promise<(() => void) | undefined
       const own = await createLockSocket(lockDir);
       if (own === undefined) return undefined;
       const release = (): void => {
-        fs.rmSync(path.join(dir, own.name), { force: true });
+        removeSocket(path.join(dir, own.name));
         own.socket.close();
       };
       if (!(await isAnyHeld(lockDir, own.name))) return release;
@@ -137,7 +144,7 @@ async function isAnyHeld(lockDir: SocketDir, except = ''): Promise<boolean> {
     if (!name.startsWith(prefix) || name === except) continue;
     if (await isListening(lockDir.addressOf(name))) return true;
     try {
-      fs.rmSync(path.join(lockDir.dir, name), { force: true });
+      removeSocket(path.join(lockDir.dir, name));
     } catch {
       // Ignore the failure: another user's stale lock socket may not be removable, and it is harmless.
     }

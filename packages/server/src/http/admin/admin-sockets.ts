@@ -2,7 +2,7 @@
 // on a full disk, and no copy of the directory holds anything that logs in.
 
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { rmdirSync } from 'node:fs';
 import { lstat, mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
@@ -11,7 +11,7 @@ import { basename, join, resolve } from 'node:path';
 import { adminSocketNames } from '../../admin-client/admin-socket.ts';
 import type { FileAccess } from '../../admin-client/admin-socket.ts';
 import type { Config } from '../../config/load.ts';
-import { openSocketDir, readingGroupOf } from '../../platform/index.ts';
+import { openSocketDir, readingGroupOf, removeSocket } from '../../platform/index.ts';
 import type { AdminSocketPlace } from '../../status/server-status.ts';
 import { NodeFiles, temporaryName } from '../../storage/node-files.ts';
 import { dataDirs } from '../../storage/restore.ts';
@@ -101,7 +101,7 @@ export class AdminSockets {
     if (dir === undefined) throw new Error(`the path ${directory} is too long for a socket`);
     try {
       // A killed server has left its own.
-      for (const name of Object.values(adminSocketNames)) rmSync(join(directory, name), { force: true });
+      for (const name of Object.values(adminSocketNames)) removeSocket(join(directory, name));
       for (const access of group === undefined ? (['owner'] as const) : (['owner', 'group'] as const)) {
         const name = adminSocketNames[access];
         const temporary = basename(temporaryName('admin'));
@@ -133,10 +133,9 @@ export class AdminSockets {
     for (const server of this.#servers) server.close();
     [this.#servers, this.#directory] = [[], undefined];
     if (directory === undefined) return;
-    const own = Object.values(adminSocketNames).map((name) => join(directory, name));
     try {
-      if (directory === this.#dataDir) for (const file of own) rmSync(file, { force: true });
-      else rmSync(directory, { recursive: true, force: true });
+      for (const name of Object.values(adminSocketNames)) removeSocket(join(directory, name));
+      if (directory !== this.#dataDir) rmdirSync(directory);
     } catch {
       // A socket that nobody listens on admits nobody.
     }
