@@ -124,7 +124,7 @@ describe('corral init', () => {
       expect(loaded).toMatchObject({ config: { adminAddress: '::' }, ignored: [], notices: [] });
       expect(await text('kubernetes', 'corral.yaml')).toContain('admin.certificates=clients');
       expect(await text('README.txt')).not.toContain('console.token');
-      expect(await text('README.txt')).toMatch(/metrics name top-level nodes[^]*admin\.serverAddress=127\.0\.0\.1/);
+      expect(await text('README.txt')).toMatch(/Anyone gets probes[^]*admin\.serverAddress=127\.0\.0\.1/);
     },
   );
 

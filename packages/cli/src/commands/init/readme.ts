@@ -58,9 +58,8 @@ export function readme(plan: Plan): string {
 
 const adminPortLines = [
   `   Open ${adminPort} for operators and monitoring: the servers listen there on all addresses. Anyone gets probes and`,
-  '   metrics, and a client sees what its ACLs allow. From other machines, only admin.pem administers; processes on a',
-  '   server can too, unless you set admin.trustLoopback=false. The metrics name top-level nodes, even if the ACL',
-  '   of / is closed, so limit this port with a firewall if those names are secret. To keep the port local, add',
+  '   metrics, and a client sees what its ACLs allow. Only admin.pem administers, and on a server also root',
+  "   and the service's user. To keep the port local, add",
   '   admin.serverAddress=127.0.0.1 to every zoo.cfg; history, backups and settings then work only on the servers.',
 ];
 
