@@ -4,7 +4,6 @@ import { checkOptions, kinds } from '@corral/client/core';
 import type { OptionCheck } from '@corral/client/core';
 import { pathProblem } from '@corral/protocol';
 import { isRecord, parseJson } from '../text/json.ts';
-import { audiencesHeader, audiencesIn } from './audiences.ts';
 import { checkEndMarker, lacksHeader, ndjsonHeader, whyIncomplete, withEndMarker } from './completeness.ts';
 import { ExportError, inPart } from './error.ts';
 
@@ -23,7 +22,7 @@ export interface NodeJson {
   readonly data?: string | null;
   readonly encoding?: 'utf8' | 'base64';
   readonly acl?: readonly { scheme: string; id: string; perms: string }[] | undefined;
-  /** Stands for the readers that the access rules admit, unless they admit all. A file has it in its header. */
+  /** Stands for the readers that the access rules admit, unless they admit all. */
   readonly audience?: string | undefined;
   readonly ctime?: string | undefined;
   /** The number that the next sequential child gets. */
@@ -49,8 +48,7 @@ function withNeededCounters(nodes: readonly NodeJson[]): NodeJson[] {
 }
 
 export async function exportText(root: string, nodes: readonly NodeJson[], format: DocumentFormat): Promise<string> {
-  const head = { corral: formatVersion, root, ...audiencesHeader(nodes) };
-  const rows = withNeededCounters(nodes).map((node) => (node.audience ? { ...node, audience: undefined } : node));
+  const [head, rows] = [{ corral: formatVersion, root }, withNeededCounters(nodes)];
   if (format === 'ndjson') return [ndjsonHeader(head, rows), ...rows.map((row) => JSON.stringify(row)), ''].join('\n');
   if (format === 'json') return `${JSON.stringify({ ...head, nodes: rows }, null, 2)}\n`;
   const { stringify } = await import('yaml');
@@ -89,7 +87,7 @@ export async function parseExport<N extends { readonly path: string }>(
     onIncomplete(`the export has lost its first line, so it may be incomplete; if it is not, put ${bareHeader} there`);
   const document = checkedFormat(await read(isHeadless ? `${bareHeader}\n${text}` : text, reader));
   const rows = rowsOf(document);
-  const nodes = parseNodes(rows, audiencesIn(document), reader);
+  const nodes = parseNodes(rows, reader);
   const problem = whyIncomplete(document, rows);
   if (problem !== undefined) onIncomplete(problem);
   return { root: typeof document['root'] === 'string' ? document['root'] : '', nodes };
@@ -99,20 +97,13 @@ function refuse(problem: string): never {
   throw new ExportError(problem);
 }
 
-function parseNodes<N extends { readonly path: string }>(
-  rows: readonly unknown[],
-  audiences: ReadonlyMap<string, string>,
-  reader: Reader<N>,
-): N[] {
+function parseNodes<N extends { readonly path: string }>(rows: readonly unknown[], reader: Reader<N>): N[] {
   // Add up the data sizes after parsing: YAML aliases let a small file repeat a large value many times.
   const lengths = rows.map((row) => (isRecord(row) && typeof row['data'] === 'string' ? row['data'].length : 0));
   reader.checkDataLength(lengths.reduce((a, b) => a + b, 0));
   const nodes = rows.map((row, index) => {
     const name = isRecord(row) && typeof row['path'] === 'string' ? JSON.stringify(row['path']) : index + 1;
-    return inPart(`node ${name} of the export`, () => {
-      const node = checkedNode(row as NodeJson);
-      return reader.nodeOf(audiences.has(node.path) ? { ...node, audience: audiences.get(node.path) } : node);
-    });
+    return inPart(`node ${name} of the export`, () => reader.nodeOf(checkedNode(row as NodeJson)));
   });
   const paths = new Set<string>();
   for (const { path } of nodes) {
@@ -157,13 +148,14 @@ function rowsOf(document: Record<string, unknown>): unknown[] {
 const aclChecks = { scheme: kinds.text, id: kinds.text, perms: kinds.text };
 
 /** Unknown fields are rejected, because a misspelled one would silently drop data. */
-const nodeChecks: Readonly<Record<Exclude<keyof NodeJson, 'audience'>, OptionCheck>> = {
+const nodeChecks: Readonly<Record<keyof NodeJson, OptionCheck>> = {
   path: kinds.text,
   type: kinds.oneOf('persistent', 'container', 'ttl'),
   ttl: kinds.count,
   data: kinds.either(kinds.text, kinds.just(null)),
   encoding: kinds.oneOf('utf8', 'base64'),
   acl: kinds.list,
+  audience: kinds.text,
   ctime: kinds.text,
   sequence: {
     accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < 2 ** 31,

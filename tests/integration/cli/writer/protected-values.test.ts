@@ -38,12 +38,15 @@ function interfacesOf(corral: Corral) {
       const files = { file: (await as(`export ${from} --as ${format}`)).out };
       return command(line.replace('@', to), choice, { files });
     };
+  const linesOfApi = async (path: string, http: HttpClient): Promise<string> =>
+    (await http.call('POST /subtree/export', { body: { path } })).nodes.map((node) => JSON.stringify(node)).join('\n');
+  const linesOfFile = async (path: string): Promise<string> =>
+    (await as(`export ${path} --as ndjson`)).out.replace(/.*\n/, '');
   const byApi =
-    (client: () => HttpClient, action: 'copy' | 'import' | 'move'): Copy =>
+    (client: () => HttpClient, action: 'copy' | 'import' | 'move', linesOf = linesOfApi): Copy =>
     async (path, to, choice) => {
       const http = client();
-      const { nodes } = await http.call('POST /subtree/export', { body: { path } });
-      const source = action === 'import' ? { nodes: nodes.map((node) => JSON.stringify(node)).join('\n') } : { path };
+      const source = action === 'import' ? { nodes: await linesOf(path, http) } : { path };
       const existing = action !== 'move' && { existing: 'overwrite' };
       const change = { action, to, ...source, ...existing, ...(choice && { [choice]: true }) } as never;
       const plan = await http.call('POST /subtree/plan', { body: { change } }).catch(String);
@@ -58,6 +61,7 @@ function interfacesOf(corral: Corral) {
     'sync of ndjson': byFile('sync file @', 'ndjson'),
     "the server's copy": byApi(own, 'copy'),
     "the server's import": byApi(own, 'import'),
+    "the server's import of a file's lines": byApi(own, 'import', linesOfFile),
     "the console's copy": byApi(() => remote.http, 'copy'),
     "the console's import": byApi(() => remote.http, 'import'),
   };
