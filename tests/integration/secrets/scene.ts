@@ -110,6 +110,7 @@ export class Scene {
     for (const path of [...changed, '/app/gone', `/vault/${name}-gone`]) await zk.create(path, former, closed);
     // Its own ACL is open, so only its parent hides it.
     await zk.create(`/vault/${name}-open`, '');
+    await zk.create(`/${namespace}-open`, '');
     await zk.create('/app/late', former);
     await zk.setAcl('/app/late', closed.acl);
     this.#facts['before'] = formatZxid(Number(zk.lastZxid));

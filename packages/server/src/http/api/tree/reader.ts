@@ -97,9 +97,11 @@ export class TreeReader {
     const isThere = (node: number): boolean => tree.isLive(node) && tree.czxid(node) <= lastZxid;
     /** Caches, per parent node, the child of `root` that leads to it, or `unreachable`. */
     const marks = new Column();
+    const listsRoot = this.mayRead(root);
     const branchOf = (node: number): number => {
       const parent = tree.parent(node);
-      return node === root || parent === root ? node : parent < 0 ? unreachable : marks.get(parent);
+      if (node === root || (parent === root && listsRoot)) return node;
+      return parent < 0 || parent === root ? unreachable : marks.get(parent);
     };
     const unmarked: number[] = [];
     for (let node = from; node < indexEnd; node++) {
