@@ -23,20 +23,26 @@ export async function ownershipOf(port: ClaimedPort, queryMs: number): Promise<O
   if (isNamed === true) return {};
   if (clientPort === undefined) return { doubt: 'no server has named that port' };
   const vote = await askVote(clientPort, queryMs);
-  if (!('reason' in vote) && vote.admin_port !== undefined) return byReport(port, clientPort, vote);
+  if (!('reason' in vote) && vote.admin_port !== undefined)
+    return (await byReport(port, clientPort, vote)) ?? byOwnWord(port, clientPort, queryMs);
   // Apache, and 0.5.0 without `vote` in its whitelist, cannot name their admin port.
   const isUnable = !('reason' in vote) || vote.isApache === true;
   return isUnable || port.tls !== undefined ? byOwnWord(port, clientPort, queryMs) : { doubt: vote.reason };
 }
 
-async function byReport({ host, port, tls }: Port, clientPort: Port, vote: Answer<'vote'>): Promise<Ownership> {
+/** Undefined if the report agrees, but does not show that the server has bound the port. */
+async function byReport(
+  { host, port, tls }: Port,
+  clientPort: Port,
+  vote: Answer<'vote'>,
+): Promise<Ownership | undefined> {
   const { admin_port: reported, admin_addresses: bound } = vote;
   if (!isOwner(ownerIn(vote), { clientPorts: [clientPort.port] }))
     return { doubt: 'the client port is mapped to another one' };
   if (reported !== port)
     return { doubt: `the server has ${Number(reported) > 0 ? `the admin port ${Number(reported)}` : 'no admin port'}` };
-  // 0.5.0 reports no addresses.
-  if (!Array.isArray(bound)) return {};
+  // 0.5.0 reports no addresses, and names its port even if another program has it.
+  if (!Array.isArray(bound)) return undefined;
   if (bound.length === 0) return { doubt: 'the server could not open that port' };
   // The certificate shows who listens at an address.
   if (tls !== undefined || bound.includes('::')) return {};

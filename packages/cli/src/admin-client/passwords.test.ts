@@ -98,8 +98,6 @@ const withoutVote: Server = { ...own, vote: {} };
 /** These send the identity at once. The others send a password only by HTTPS or to this machine. */
 const administering = 'config all transfer top history backup snapshot changes';
 const everything = `sessions decision watchers ${administering}`;
-/** The others never send a SASL login. */
-const withSasl = 'sessions decision watchers top history backup snapshot changes';
 
 /** --server names `a`, and the configuration also has `b`. */
 test.each<[string, Server, Record<string, string>]>([
@@ -114,12 +112,12 @@ test.each<[string, Server, Record<string, string>]>([
   [`-s zks://a.invalid ${digest}`, withoutVote, { 'https://a:8080': everything, 'https://b:8080': 'decision all top' }],
   [`-s 127.0.0.1 ${digest}`, at(8080), { 'http://127.0.0.1:8080': everything, 'http://b:8080': 'all' }],
   [`--admin c.invalid:1 ${digest}`, apache, { 'http://c:1': administering.replace(' all', '') }],
-  [`-s 127.0.0.1 ${sasl}`, at(9090), { 'http://127.0.0.1:9090': withSasl }],
-  [`-s a.invalid ${sasl}`, at(9090, https), { 'https://a:9090': withSasl, 'https://b:9090': 'decision top' }],
+  [`-s 127.0.0.1 ${sasl}`, at(9090), { 'http://127.0.0.1:9090': everything }],
+  [`-s a.invalid ${sasl}`, at(9090, https), { 'https://a:9090': everything, 'https://b:9090': 'decision all top' }],
   [
     `--admin https://a.invalid:1,c.invalid:1 ${sasl}`,
     apache,
-    { 'https://a:1': 'sessions decision watchers top snapshot changes' },
+    { 'https://a:1': 'sessions decision watchers config transfer top snapshot changes' },
   ],
 ])('with %s and the server %j, the password goes to %j', async (flags, server, expected) => {
   expect(await receivers(flags, server)).toEqual(expected);
@@ -141,6 +139,7 @@ test.each<[string, Server]>([
 test.each<[string, string, Server]>([
   ['has no admin port', '127.0.0.1', at(-1)],
   ['could not open it', '127.0.0.1', at(8080, { admin_addresses: [] })],
+  ['does not say whether it has opened it', '127.0.0.1', { vote: { admin_port: 8080 } }],
   ['has bound another address', '127.0.0.2', at(8080, { admin_addresses: ['127.0.0.1'] })],
   ['has bound only IPv4', '[::1]', at(8080, { admin_addresses: ['0.0.0.0'] })],
   ['has another admin port, which is closed', '127.0.0.1', { ...at(9090), closed: 'http://127.0.0.1:9090' }],

@@ -11,7 +11,7 @@ import { UsageError } from '../lib/exit-codes.ts';
 /**
  * `identity` is sent at once, and `identity if private` only by HTTPS or to this machine. `after denial` is for commands
  * that most servers answer without a login: the caller's address and certificate go first, and passwords follow under
- * the same condition. `api` prefers the SASL login, which Apache and earlier releases reject for admin commands.
+ * the same condition. The SASL login comes last, because Apache rejects it for admin commands; only `api` prefers it.
  * A `header` is sent as it is.
  */
 export type Login = 'identity' | 'identity if private' | 'after denial' | 'api' | { readonly header: string };
@@ -60,13 +60,13 @@ export const isSafeFor = (target: Target, port: Port): boolean =>
 export function headersFor(login: Login, target: Target, port: Port): { headers: string[]; isWithheld: boolean } {
   const [identity, sasl] = [identityOf(target), saslLoginOf(target)];
   if (typeof login === 'object') return { headers: [login.header], isWithheld: false };
-  if (login === 'identity') return { headers: [identity], isWithheld: false };
   if (login === 'api') {
     const header = sasl !== undefined && isPrivate(port) ? sasl : identity;
     return { headers: [Buffer.from(header).toString('latin1')], isWithheld: false };
   }
-  const wanted = login === 'after denial' ? [noLogin, identity, sasl ?? noLogin].filter(fitsHeader) : [identity];
-  const allowed = wanted.filter((header) => revealsNothing(header, port));
+  const first = login === 'after denial' ? [noLogin, identity].filter(fitsHeader) : [identity];
+  const wanted = sasl !== undefined && fitsHeader(sasl) ? [...first, sasl] : first;
+  const allowed = wanted.filter((header, at) => (login === 'identity' && at === 0) || revealsNothing(header, port));
   const headers = [...new Set(allowed)];
   return { headers: headers.length === 0 ? [noLogin] : headers, isWithheld: allowed.length < wanted.length };
 }
