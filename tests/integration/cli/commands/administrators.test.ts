@@ -1,7 +1,8 @@
 // Who may read the logs and change a server from its own machine, and where the CLI looks for the proof. Needs root.
 
+import { once } from 'node:events';
 import { chmodSync, chownSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { asUser } from '@corral/server/platform';
@@ -87,6 +88,9 @@ test('the backup group only reads', async () => {
   expect(await allowed(server, backupJob)).toBe(reading);
   expect(await allowed(server, stranger)).toBe('');
   chmodSync(join(server.dataDir, 'version-2'), 0o700);
+  const socketPath = join(server.dataDir, 'corral-backup.sock');
+  const [answer] = await once(request({ socketPath, path: '/commands/stored_snapshots' }).end(), 'response');
+  expect(answer.resume().statusCode).toBe(403);
   expect(await allowed(server, backupJob)).toBe('');
 });
 

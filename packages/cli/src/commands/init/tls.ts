@@ -7,8 +7,7 @@ export const adminPort = 8080;
 
 export const adminPortNotice =
   `These files open the admin port, ${adminPort}, to other machines (admin.certificates=clients): anyone gets probes and ` +
-  'metrics, and only certs/clients/admin.pem administers from there. Processes on a server can too, unless you set ' +
-  'admin.trustLoopback=false.';
+  'metrics, and only certs/clients/admin.pem administers from there. On a server, root and its user can too.';
 
 const storeLines = (prefix: string, dir: string, purpose: Purpose): string[] => [
   `${prefix}.keyStore.location=${dir}/${purpose}.pem`,

@@ -5,11 +5,10 @@ import { randomUUID } from 'node:crypto';
 import { rmdirSync } from 'node:fs';
 import { lstat, mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import type { RequestListener, Server } from 'node:http';
+import type { RequestListener, Server, ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { adminSocketNames } from '../../admin-client/admin-socket.ts';
-import type { FileAccess } from '../../admin-client/admin-socket.ts';
 import type { Config } from '../../config/load.ts';
 import { openSocketDir, readingGroupOf, removeSocket } from '../../platform/index.ts';
 import type { AdminSocketPlace } from '../../status/server-status.ts';
@@ -35,6 +34,9 @@ const inodeOf = (file: string): Promise<bigint | undefined> =>
     ({ ino }) => ino,
     () => undefined,
   );
+
+const refuse = (response: ServerResponse, status: number, reason: string): void =>
+  void response.writeHead(status).end(`${reason}\n`);
 
 export class AdminSockets {
   readonly #options: Options;
@@ -74,10 +76,14 @@ export class AdminSockets {
     return [group, ...(await Promise.all(files.map(inodeOf)))].join();
   }
 
+  #readingGroup(): Promise<number | undefined> {
+    const { snapDir, logDir } = dataDirs(this.#options.config);
+    return readingGroupOf([snapDir, logDir]);
+  }
+
   async #renew(): Promise<void> {
     const { config, warn } = this.#options;
-    const { snapDir, logDir } = dataDirs(config);
-    const group = await readingGroupOf([snapDir, logDir]);
+    const group = await this.#readingGroup();
     const isIntact = this.#directory !== undefined && this.#description === (await this.#describe(group));
     if (isIntact || this.#isClosed) return;
     try {
@@ -105,22 +111,28 @@ export class AdminSockets {
       for (const access of group === undefined ? (['owner'] as const) : (['owner', 'group'] as const)) {
         const name = adminSocketNames[access];
         const temporary = basename(temporaryName('admin'));
-        await dir.listenPrivately(this.#newServer(access), name, temporary, access === 'group' ? group : undefined);
+        const admitted = access === 'group' ? group : undefined;
+        await dir.listenPrivately(this.#newServer(admitted), name, temporary, admitted);
       }
     } finally {
       dir.close();
     }
   }
 
-  #newServer(access: FileAccess): Server {
+  /** For the owner, or else for `group`. */
+  #newServer(group: number | undefined): Server {
     const { port, serve } = this.#options;
     const server = createServer((request, response) => {
       // The CLI learns the directory from a port. A stranger there must not direct it to the socket of another server.
       const meant = /:(\d+)$/.exec(request.headers.host ?? '')?.[1];
       if (meant !== undefined && Number(meant) !== port)
-        return void response.writeHead(421).end(`this socket belongs to the admin port ${port}\n`);
-      noteFileAccess(request.socket, access);
-      serve(request, response);
+        return refuse(response, 421, `this socket belongs to the admin port ${port}`);
+      noteFileAccess(request.socket, group === undefined ? 'owner' : 'group');
+      if (group === undefined) return serve(request, response);
+      // The socket keeps its mode when an operator withdraws the group's rights.
+      void this.#readingGroup().then((reading) =>
+        reading === group ? serve(request, response) : refuse(response, 403, 'this group may not read the data files'),
+      );
     });
     server.on('error', () => undefined).unref();
     this.#servers.push(server);
