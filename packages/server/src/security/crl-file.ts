@@ -47,8 +47,9 @@ export function readCrls(
   { trusted, own }: Authorities,
   now: number,
   previous: readonly Crl[] = [],
+  lists: readonly RevocationList[] = parseCrls(file),
 ): Crl[] {
-  const crls = parseCrls(file).map((list): Crl => {
+  const crls = lists.map((list): Crl => {
     const claimed = [...trusted, ...own].filter((authority) => list.claims(authority));
     const signers = claimed.filter((authority) => list.isSignedWith(publicKeyOf(authority)));
     const inherited = previous.find((old) => old.list.hasIssuerOf(list))?.anchors;

@@ -27,7 +27,7 @@ import { certificateProblems, namesToLookUp } from './member-certificates.ts';
 import { RemovedUsers } from './removed-users.ts';
 import { revocationProblems } from './revocation-problems.ts';
 import type { TlsProblem } from './revocation-problems.ts';
-import { describeExpiry, loadTlsContext, skippedProtocols, storeNames } from './tls-context.ts';
+import { describeExpiry, loadTlsContext, reloadPart, skippedProtocols, storeNames } from './tls-context.ts';
 import type { Expiry, Tls, TlsContext } from './tls-context.ts';
 import { acceptorFor, clientAcceptor, loadClientKey, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
@@ -124,9 +124,9 @@ export class Security {
     this.#kerberos.close();
   }
 
-  #watch<T>(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T): WatchedFiles<T> {
-    const watched = new WatchedFiles(what, files, load);
-    if (files.some((file) => file !== undefined)) this.#watched.push(watched);
+  #watch<T>(...parts: ConstructorParameters<typeof WatchedFiles<T>>): WatchedFiles<T> {
+    const watched = new WatchedFiles(...parts);
+    if (watched.files.length > 0) this.#watched.push(watched);
     return watched;
   }
 
@@ -134,8 +134,11 @@ export class Security {
     const { prefix, crlFile } = settings;
     const stores = storeNames.flatMap((store) => [settings[store], settings[`${store}PasswordPath`]]);
     const files = reloads ? [...stores, crlFile] : [];
-    const context = this.#watch(`certificates of ${prefix}.*`, files, (previous?: TlsContext) =>
-      loadTlsContext(settings, Date.now(), previous),
+    const context = this.#watch(
+      `certificates of ${prefix}.*`,
+      files,
+      (previous?: TlsContext) => loadTlsContext(settings, Date.now(), previous),
+      (previous) => reloadPart(settings, Date.now(), previous),
     );
     this.#contexts.set(prefix, context);
     this.#settings.push(settings);

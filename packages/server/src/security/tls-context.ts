@@ -12,6 +12,7 @@ import type { Chain } from './chains.ts';
 import { checkReplacement, lockoutOf, readCrls } from './crl-file.ts';
 import type { Authorities, Crl } from './crl-file.ts';
 import { chooseKey } from './key-choice.ts';
+import type { RevocationList } from './revocation-list.ts';
 import { readKeyPairs, readTrusted } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
 import { NotYetValid, readSecurityText, unusable } from './watched-files.ts';
@@ -38,6 +39,8 @@ export interface TlsContext {
   /** The CAs of both directions. */
   readonly authorities: Authorities;
   readonly crls: readonly Crl[];
+  /** What the stores held: for incoming connections, and between members for outgoing ones. */
+  readonly roles: readonly Role[];
 }
 
 const versions = ['TLSv1.2', 'TLSv1.3'] as const;
@@ -56,18 +59,51 @@ export function describeExpiry({ what, at, endsWithCa = false }: Expiry, now: nu
  * is allowed at startup, because Java clients accept it if it is in their trust store, but a reload never replaces a
  * certificate with an expired one.
  */
-export function loadTlsContext(settings: TlsSettings, now: number, previous?: TlsContext): TlsContext {
+export const loadTlsContext = (settings: TlsSettings, now: number, previous?: TlsContext): TlsContext =>
+  contextOf(settings, now, previous, {});
+
+/**
+ * After a failed reload, takes only the new lists or only the new stores. A damaged key store must not hold up a
+ * revocation, nor a bad list a renewal. Undefined if neither has changed and is usable.
+ */
+export function reloadPart(settings: TlsSettings, now: number, previous: TlsContext): TlsContext | undefined {
+  if (settings.crlFile === undefined) return undefined;
+  for (const kept of [{ roles: previous.roles }, { lists: previous.crls.map(({ list }) => list) }]) {
+    try {
+      const context = contextOf(settings, now, previous, kept);
+      if (contentOf(context) !== contentOf(previous)) return context;
+    } catch {
+      // The failed reload has reported it.
+    }
+  }
+  return undefined;
+}
+
+const contentOf = ({ authorities: { own, trusted }, crls }: TlsContext): string =>
+  [...own, ...trusted, ...crls.map(({ list }) => list.pem)].join();
+
+/** The parts that are not read from their files. */
+interface Kept {
+  readonly roles?: readonly Role[];
+  readonly lists?: readonly RevocationList[];
+}
+
+function readRoles(settings: TlsSettings, now: number): Role[] {
   const { serving, dialing } = rolesOf(settings, now);
-  const { chain, trusted } = serving;
-  const roles = settings.prefix === 'ssl.quorum' ? [serving, dialing()] : [serving];
+  return settings.prefix === 'ssl.quorum' ? [serving, dialing()] : [serving];
+}
+
+function contextOf(settings: TlsSettings, now: number, previous: TlsContext | undefined, kept: Kept): TlsContext {
+  const roles = kept.roles ?? readRoles(settings, now);
+  const [{ chain, trusted }] = roles;
   const authorities = authoritiesOf(roles);
-  const crls = crlsOf(settings, authorities, now, previous);
+  const crls = crlsOf(settings, authorities, now, previous, kept);
   const ofLists = crls.map((crl) => expiryOfList(crl, settings.crlFile!));
   const expiries = [...roles.flatMap((role) => role.expiries), ...ofLists];
   const added = expiries.filter(({ what, at }) =>
     previous?.expiries.every((old) => old.what !== what || old.at !== at),
   );
-  const expired = [...ofLists, ...added].find(({ at }) => at <= now);
+  const expired = (previous === undefined ? ofLists : added).find(({ at }) => at <= now);
   if (expired !== undefined) throw unusable(expired.what, `expired at ${new Date(expired.at).toISOString()}; renew it`);
   if (Date.parse(chain[0].validFrom) > now) throw new NotYetValid(expiries[0].what, Date.parse(chain[0].validFrom));
   if (!canServe(chain[0]))
@@ -90,7 +126,7 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
       const options = { ...shared, ...role.pem, ...trustOptions(role.trusted, crls) };
       return { secureContext: createSecureContext(options), options, certificate: role.chain[0] };
     });
-    return { ...accepts, dialing: dials, trusted, expiries, authorities, crls };
+    return { ...accepts, dialing: dials, trusted, expiries, authorities, crls, roles };
   } catch (error) {
     throw unusable(`${settings.prefix}.*`, `TLS cannot be set up with these files (${(error as Error).message})`);
   }
@@ -102,9 +138,15 @@ const authoritiesOf = (roles: readonly Role[]): Authorities => ({
 });
 
 /** A start accepts lists that a reload refuses, because there are no better ones. `lockoutOf` then names them. */
-function crlsOf({ crlFile }: TlsSettings, authorities: Authorities, now: number, previous?: TlsContext): Crl[] {
+function crlsOf(
+  { crlFile }: TlsSettings,
+  authorities: Authorities,
+  now: number,
+  previous: TlsContext | undefined,
+  { lists }: Kept,
+): Crl[] {
   if (crlFile === undefined) return [];
-  const crls = readCrls(crlFile, authorities, now, previous?.crls);
+  const crls = readCrls(crlFile, authorities, now, previous?.crls, lists);
   if (previous === undefined) return crls;
   checkReplacement(crlFile, crls, previous.crls, authorities, now);
   const lockout = lockoutOf(crlFile, crls, authorities, now);

@@ -47,6 +47,9 @@ export function readSecurityText(file: string, invalid: InvalidText, bytes = rea
   }
 }
 
+/** The content with those of the changed files that are valid without the others; undefined if there are none. */
+type Salvage<T> = (previous: T) => T | undefined;
+
 /** The last valid content of a set of files. Polls, because file events miss the symlink swap of a Kubernetes secret. */
 export class WatchedFiles<T> {
   value: T;
@@ -55,12 +58,14 @@ export class WatchedFiles<T> {
   readonly files: readonly string[];
   readonly #what: string;
   readonly #load: (previous?: T) => T;
+  readonly #salvage: Salvage<T> | undefined;
   #loaded: string;
   #seen: string;
   #retryAt = Infinity;
 
   /** Loads the files now, and throws if `load` does. `what` names the content in the log, such as "certificates". */
-  constructor(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T) {
+  constructor(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T, salvage?: Salvage<T>) {
+    this.#salvage = salvage;
     this.#what = what;
     this.files = files.filter((file) => file !== undefined);
     this.#load = load;
@@ -79,12 +84,17 @@ export class WatchedFiles<T> {
       this.problem = undefined;
       this.#retryAt = Infinity;
       logger.info({ files: this.files }, `${this.#what} reloaded`);
+      return true;
     } catch (error) {
       this.problem = `the new ${this.#what} cannot be used, so the old ones stay: ${(error as Error).message}`;
       this.#retryAt = now + Math.min(retryMs, error instanceof NotYetValid ? error.at - Date.now() : Infinity);
       logger.error({}, this.problem);
     }
-    return this.problem === undefined;
+    const part = this.#salvage?.(this.value);
+    if (part === undefined) return false;
+    this.value = part;
+    logger.info({ files: this.files }, `${this.#what} reloaded from the other files`);
+    return true;
   }
 
   /** False from a change of the files until `value` has it. */

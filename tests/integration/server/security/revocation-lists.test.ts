@@ -71,6 +71,9 @@ async function running(prefix: 'ssl' | 'ssl.quorum', files: Files = {}, more: ob
   return { security, replace, after };
 }
 
+const revokedBy = (security: Security, prefix: 'ssl' | 'ssl.quorum'): number =>
+  security.contexts.get(prefix)!.value.crls.flatMap(({ list }) => [...list.serials]).length;
+
 const damaged = (list: string): string => {
   const der = Buffer.from(list.split('-----')[2], 'base64');
   der[der.length - 1] ^= 1;
@@ -105,6 +108,29 @@ describe.each(['ssl', 'ssl.quorum'] as const)('a reload of %s.*', (prefix) => {
       expect(security.contexts.get(prefix)!.value).toBe(inUse);
       expect(replace({ 'crl.pem': ofRoot + newer })).toBe('loaded');
     });
+  });
+
+  it('takes a revocation beside a damaged key store', async () => {
+    const { security, replace } = await running(prefix, { 'crl.pem': ofRoot + older });
+    expect(replace({ 'own.pem': 'damaged', 'crl.pem': ofRoot + current })).toContain('own.pem');
+    expect(revokedBy(security, prefix)).toBe(1);
+  });
+
+  it("takes a revocation beside another CA's list that has expired meanwhile", async () => {
+    const brief = await listOf(next, { lifeMs: f.dayMs });
+    const files = { 'ca.pem': pemOf([root, issuing, next]), 'crl.pem': ofRoot + older + brief };
+    const { security, replace } = await running(prefix, files);
+    vi.setSystemTime(Date.now() + 2 * f.dayMs);
+    expect(replace({ 'crl.pem': ofRoot + current + brief })).toBe('loaded');
+    expect(revokedBy(security, prefix)).toBe(1);
+  });
+
+  it('takes a renewed certificate beside a bad list', async () => {
+    const renewed = await f.holder('renewed', { by: issuing });
+    const { security, replace } = await running(prefix);
+    expect(replace({ 'own.pem': keyStoreOf(renewed) + issuing.cert, 'crl.pem': ofRoot + older })).toContain('crl.pem');
+    expect(security.contexts.get(prefix)!.value.certificate.subject).toBe('CN=renewed');
+    expect(revokedBy(security, prefix)).toBe(1);
   });
 
   it('takes a list as soon as it is valid', async () => {

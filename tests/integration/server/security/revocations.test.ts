@@ -116,9 +116,10 @@ describe('a revocation', () => {
     const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 101 * f.dayMs);
     onTestFinished(() => now.mockRestore());
     replace(trust, root.cert);
-    await until(() => running.log().includes('old ones stay'));
+    const reloads = (): number => running.log().split('reloaded').length - 1;
+    await until(() => reloads() === 1);
     replace(crl, (await listOf(root)) + (await listOf(issuing)));
-    await until(() => running.log().includes('reloaded'));
+    await until(() => reloads() === 2);
     expect(await Promise.all(spared.map(works))).toEqual([true, true]);
   });
 });
