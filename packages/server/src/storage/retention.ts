@@ -46,7 +46,7 @@ export const isPurging = ({ config }: LiveSettings): boolean => config.purgeInte
 
 /** Only the setting that would make ZooKeeper purge asks for its files. A hot change merely adjusts or starts that. */
 export const purgesTakeover = (settings: LiveSettings): boolean =>
-  settings.isGivenAtStart('purgeIntervalHours') && isPurging(settings);
+  settings.isGivenAtStart('purgeIntervalHours') && settings.startConfig.purgeIntervalHours > 0 && isPurging(settings);
 
 /** True if the files are ZooKeeper's, no start has recorded that yet, and no setting asks for their purge. */
 export const awaitsTakeover = (settings: LiveSettings): boolean =>

@@ -102,7 +102,8 @@ it.each([false, true])('they outlast restarts and purges, until corral purge (da
   const takeover = await Takeover.begin(hasLogDir);
   const { scene } = takeover;
   await takeover.start();
-  expect(scene.server!.server.facts.disk.gauges().history_bytes).toBeLessThan(1 << 16);
+  // The first measurement precedes the record of the takeover.
+  await eventually(() => expect(scene.server!.server.facts.disk.gauges().history_bytes).toBeLessThan(1 << 16));
   await takeover.start();
   await takeover.outgrow();
   expect(takeover.gone).toEqual([]);
@@ -132,13 +133,16 @@ const keeping: readonly (readonly [string, (takeover: Takeover) => Promise<unkno
     'a retain count, with which ZooKeeper does not purge',
     (takeover) => takeover.start({ 'autopurge.snapRetainCount': 3 }),
   ],
-  [
-    'a hot change of the interval',
-    async (takeover) => {
-      await takeover.start();
-      takeover.scene.server!.server.settings.change({ 'autopurge.purgeInterval': '2' });
-    },
-  ],
+  ...[{}, { 'autopurge.purgeInterval': 0 }].map(
+    (settings) =>
+      [
+        `a hot change of the interval, after a start with ${JSON.stringify(settings)}`,
+        async (takeover: Takeover) => {
+          await takeover.start(settings);
+          takeover.scene.server!.server.settings.change({ 'autopurge.purgeInterval': '2' });
+        },
+      ] as const,
+  ),
   [
     'a second takeover',
     async (takeover) => {
