@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '@corral/client';
 import { startServer } from '@corral/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { tempDir } from '../../../harness/fixtures.ts';
 import { until } from '../../../harness/wait.ts';
 import { runLine } from '../corral.ts';
@@ -101,6 +101,22 @@ it('sync --watch ends with a full pass, which needs no event', async () => {
   stop();
   expect((await ended).code).toBe(0);
   expect((await zk.getAcl('/copy')).acl).toEqual((await zk.getAcl('/app')).acl);
+});
+
+it('sync --watch --acl follows a closed source without an event', async () => {
+  const { zk, start } = await scene();
+  await zk.create('/app', '');
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { printed, ended, stop } = start('sync', '/app', '/copy', '--watch', '--acl', '-y');
+  await until(() => printed.includes('1 change\n'));
+  await zk.setAcl('/app', 'readOnly');
+  await until(async () => {
+    vi.advanceTimersByTime(30_000);
+    return (await zk.getAcl('/copy')).acl[0].perms === 1;
+  });
+  stop();
+  expect((await ended).code).toBe(0);
 });
 
 it('sync --watch exits with 1 if its last pass fails', async () => {

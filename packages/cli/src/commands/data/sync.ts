@@ -87,6 +87,8 @@ async function printCount(changes: number, { output }: GlobalOptions, context: C
 const settleMs = 200;
 /** Backoff between attempts during an outage. */
 const retryMs = 2000;
+/** A change of an ACL has no event, so --acl also makes a pass at this interval. */
+const aclPollMs = 30_000;
 
 /** Logs and retries connection errors until interrupted, so that --watch survives an outage of either side. */
 async function withRetry(work: () => Promise<void>, signal: AbortSignal, context: Context): Promise<void> {
@@ -105,20 +107,26 @@ async function withRetry(work: () => Promise<void>, signal: AbortSignal, context
 async function passPerBurst(
   events: AsyncIterable<StreamEvent>,
   pass: () => Promise<void>,
+  pollMs: number | undefined,
   signal: AbortSignal,
   context: Context,
 ): Promise<void> {
   let unhandled = 0;
   let wake = (): void => undefined;
   const ended = new AbortController();
+  const askForPass = (): void => {
+    unhandled++;
+    wake();
+  };
+  const polling = pollMs === undefined ? undefined : setInterval(askForPass, pollMs).unref();
   const listen = async (): Promise<void> => {
     for await (const { type, path } of events) {
       context.stderr.write(line(`${type} ${path}`));
-      unhandled++;
-      wake();
+      askForPass();
     }
   };
   const end = (): void => {
+    clearInterval(polling);
     ended.abort();
     wake();
   };
@@ -148,7 +156,7 @@ async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: Glo
       const events = client.watch(source.path, { recursive: true, signal });
       await events.ready;
       await pass();
-      await passPerBurst(events, pass, signal, context);
+      await passPerBurst(events, pass, flags.acl === true ? aclPollMs : undefined, signal, context);
     });
   } catch (error) {
     if (!signal.aborted) throw error;
