@@ -41,6 +41,17 @@ async function backedUp(scene: Scene): Promise<string> {
   return zxid;
 }
 
+it.each(['sync FILE /app', 'import FILE /app --on-conflict overwrite'])('%s lowers no counter of ids', async (line) => {
+  const scene = await Scene.begin();
+  const draw = () => ids(scene.client, '/app/ids', { block: 10 }).next();
+  const flags = ['-y', '-s', `127.0.0.1:${scene.server!.port}`];
+  await draw();
+  const files = { FILE: (await scene.corral(['export', '/app', ...flags])).out };
+  const last = await draw();
+  expect(await scene.corral([...line.split(' '), ...flags], { files })).toMatchObject({ code: 0 });
+  expect(await draw()).toBe(last + 10n);
+});
+
 describe.each(Object.entries(restores))('after a restore of %s', (name, restore) => {
   it('ids go on above every earlier one, and a counter goes back', async () => {
     const scene = await Scene.begin();

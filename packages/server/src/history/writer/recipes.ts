@@ -1,4 +1,4 @@
-// Keeps a restore from breaking what `ids` and `lease` promise.
+// Keeps a restore or a copy from breaking what `ids` and `lease` promise.
 
 import { parentPath } from '@corral/protocol';
 import { dataOfNextId, isLeaseMarker, listsIds, marksOf, nextIdIn } from '../recipe-nodes.ts';
@@ -13,11 +13,12 @@ export function withNextId(target: Target, next: bigint | undefined): Target {
   return { ...target, node: { ...target.node!, data: dataOfNextId(next) } };
 }
 
-/** Lowers no counter of ids. Creates no marker of a lease, with which a former holder's guard could pass again. */
+/** Lowers no counter of ids. A restore creates no marker of a lease, with which a former holder's guard could pass again. */
 export async function sparingRecipes(goal: Goal, live: LiveNodes): Promise<Goal> {
-  if (!isRestore(goal)) return goal;
+  const restores = isRestore(goal);
   const spared = (path: string, target: Target): Target => {
     if (!live.has(path)) {
+      if (!restores) return target;
       const lease = goal.targets.get(parentPath(path))?.node;
       const isMarker = target.node !== undefined && lease !== undefined && isLeaseMarker(path, lease.czxid);
       return isMarker ? { ...target, only: 'nothing' } : target;
