@@ -8,7 +8,7 @@ import { copyFile, link, mkdir, open, realpath, rm, stat, writeFile } from 'node
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { renameFile, syncDirectory, syncFlags } from '@corral/server/platform';
+import { isWindows, renameFile, syncDirectory, syncFlags } from '@corral/server/platform';
 import { hasCode } from './exit-codes.ts';
 
 type Content = string | Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -117,18 +117,20 @@ export async function syncNames(directory: string): Promise<void> {
 
 /**
  * Runs `write` for a descriptor that a shell may have redirected to a file, and syncs that file. An empty one, as after
- * `>`, first becomes private. One with content is a log that others may have to read.
+ * `>`, first becomes private. One with content is a log that others may have to read. `isPublic` is true for a file that
+ * everyone can still read.
  */
-export async function writeRedirected(fd: number, write: () => Promise<void>): Promise<void> {
+export async function writeRedirected(fd: number, write: (isPublic: boolean) => Promise<void>): Promise<void> {
   const there = fstatSync(fd);
-  if (!there.isFile()) return write();
+  if (!there.isFile()) return write(false);
   try {
     if (there.size === 0) fchmodSync(fd, ownerOnly);
   } catch (error) {
     // The file may have another owner, and some volumes have fixed modes.
     if (!hasCode(error, 'EPERM') && !hasCode(error, 'ENOTSUP')) throw error;
   }
-  await write();
+  // On Windows, the mode says nothing about readers.
+  await write(!isWindows() && (fstatSync(fd).mode & 0o004) !== 0);
   await syncDescriptor(fd);
 }
 

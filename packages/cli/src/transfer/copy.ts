@@ -1,7 +1,14 @@
 // The goals of import, sync, cp and mv, for the writer of subtrees.
 
 import { parentPath } from '@corral/protocol';
-import { OtherReadersError, goalOfCopy, planOf, readLive, sparingRoot } from '@corral/server/history';
+import {
+  OtherReadersError,
+  goalOfCopy,
+  hasProtectedValue,
+  planOf,
+  readLive,
+  sparingRoot,
+} from '@corral/server/history';
 import type { CopyOptions, Goal, LiveNodes, Plan, Step } from '@corral/server/history';
 import type { Task } from '../connection/with-client.ts';
 import { UsageError } from '../lib/exit-codes.ts';
@@ -26,6 +33,9 @@ export function copyGoal(task: Task, copy: Copy): Promise<Goal> {
   }));
   return goalOfCopy(liveTree(task), nodes, copy);
 }
+
+export const hasProtectedValues = (nodes: readonly CopiedNode[]): boolean =>
+  nodes.some((node) => hasProtectedValue({ ...node, acl: wireAcl(node.acl) }));
 
 /** Like `throwAsConflict`, and names the options that decide who may read the copies. */
 export function throwWithChoices(error: unknown): never {

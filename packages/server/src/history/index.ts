@@ -48,6 +48,6 @@ export { outlineOf } from './writer/outline.ts';
 export type { Branch } from './writer/outline.ts';
 export { isUnfilled, planOf, totalsOf } from './writer/plan.ts';
 export type { Plan, Skipped, Step } from './writer/plan.ts';
-export { OtherReadersError } from './writer/readers.ts';
+export { OtherReadersError, hasProtectedValue } from './writer/readers.ts';
 export { unfinishedGoal } from './writer/unfinished.ts';
 export { warningText } from './writer/warnings.ts';

@@ -49,7 +49,7 @@ export function registerExport(program: Command, context: Context): void {
         writable(flags.counters ? nodes : nodes.map((node) => ({ ...node, sequence: undefined })), top, flags),
         flags.as ?? formatOf(flags.file ?? globals.output),
       );
-      await save(text, flags.file, context);
+      await save(text, flags.file, nodes, context);
       for (const left of skipped) context.stderr.write(line(`skipped ${left}: it is ephemeral`));
       context.stderr.write(line(`${nodes.length} nodes exported`));
     });
@@ -63,14 +63,22 @@ export function registerExport(program: Command, context: Context): void {
   );
 }
 
-async function save(text: string, file: string | undefined, context: Context): Promise<void> {
+async function save(text: string, file: string | undefined, nodes: Copied['nodes'], context: Context): Promise<void> {
   const { fd } = context.stdout;
   if (file !== undefined && (fd === undefined || !(await isNameOf(fd, file)))) return writePrivately(file, text);
   const print = async (): Promise<void> => {
     context.stdout.write(Buffer.from(text));
     await context.written?.();
   };
-  return fd === undefined ? print() : writeRedirected(fd, print);
+  if (fd === undefined) return print();
+  await writeRedirected(fd, async (isPublic) => {
+    if (isPublic && (await import('../../transfer/copy.ts')).hasProtectedValues(nodes))
+      throw new Error(
+        'the export has protected values, but everyone may read the output file, and it cannot be made private: ' +
+          'use -f FILE, or chmod o-r the file first',
+      );
+    await print();
+  });
 }
 
 /** Reads the subtree to export. Throws if its root is missing, instead of producing an empty export. */

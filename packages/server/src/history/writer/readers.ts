@@ -34,6 +34,11 @@ export class OtherReadersError extends HistoryError {
   }
 }
 
+export function hasProtectedValue({ data, acl, audience }: Pick<NodeState, 'data' | 'acl' | 'audience'>): boolean {
+  const isPublic = audience === undefined && (grantedTo(acl, []) & perms.read) !== 0;
+  return !isPublic && data !== null && data.length > 0;
+}
+
 /** Throws OtherReadersError if a step writes a protected value under another ACL or other access rules. */
 export async function refuseOtherReaders(goal: Goal, steps: readonly Write[]): Promise<void> {
   if (goal.allowsOtherReaders === true) return;
@@ -49,9 +54,8 @@ export async function refuseOtherReaders(goal: Goal, steps: readonly Write[]): P
 
 function causeOf(goal: Goal, { path, before }: Write): Cause | undefined {
   const target = goal.targets.get(path)!;
-  const { data, acl, audience } = target.node!;
-  const isPublic = audience === undefined && (grantedTo(acl, []) & perms.read) !== 0;
-  if (isPublic || data === null || data.length === 0) return undefined;
+  const { acl, audience } = target.node!;
+  if (!hasProtectedValue(target.node!)) return undefined;
   if (audience !== undefined && audience !== goal.audiences?.get(path)) return 'rules';
 
   // A new node gets the ACL of its source. So does a whole one, and schedule.ts shuts out its other readers first.
