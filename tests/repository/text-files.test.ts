@@ -24,6 +24,8 @@ const exceptions: Record<string, readonly string[]> = {
   'server/src/storage/label-files.ts': ['our own files'],
   'server/src/storage/last-restore.ts': ['our own file'],
   'server/src/storage/log-index-file.ts': ['our own file'],
+  'server/src/storage/retention-file.ts': ['our own file'],
+  'server/src/storage/takeover.ts': ['our own file', 'the same, blocking'],
 };
 
 function rawReads(source: string): number {

@@ -76,12 +76,7 @@ export function clientPort(
     {
       host: config.clientPortAddress,
       port: config.clientPort,
-      secure: tls && {
-        host: config.secureClientPortAddress,
-        port: config.secureClientPort,
-        isUnified: config.clientPortUnification,
-        revokes: tls.revokes,
-      },
+      secure: tls && securePortOf(config, tls),
       handshakes: {
         max: config.handshakesMax,
         timeoutMs: config.sessionlessCnxnTimeoutMs,
@@ -121,6 +116,13 @@ export function clientPort(
   server.security.clientHolders.track('client port', () => holdersOf(listener, host, chains));
   return listener;
 }
+
+const securePortOf = (config: Config, { revokes }: Tls) => ({
+  host: config.secureClientPortAddress,
+  port: config.secureClientPort,
+  isUnified: config.clientPortUnification,
+  revokes,
+});
 
 function holdersOf({ connections }: ClientListener, host: EngineHost, chains: WeakMap<Client, Chain>): Holder[] {
   const known = host.engine.inspect().connections;

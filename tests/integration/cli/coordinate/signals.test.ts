@@ -247,7 +247,7 @@ it.each(['SIGHUP', 'SIGTERM'] as const)('snapshot restore finishes its upload af
   const file = asset('packages/server/test-data/golden/apache-3.8.0-standalone/version-2/snapshot.0');
   const running = start(['snapshot', 'restore', file, '-y', '--admin', `127.0.0.1:${port}`]);
   admin.on('request', (request, response) => {
-    running.process.kill(signal);
+    if (request.method === 'POST') running.process.kill(signal);
     response.setHeader('content-type', 'application/json');
     request.resume().on('end', () => response.end(JSON.stringify({ command: 'restore', error: null, last_zxid: 7 })));
   });
