@@ -102,8 +102,8 @@ it.each([false, true])('they outlast restarts and purges, until corral purge (da
   const takeover = await Takeover.begin(hasLogDir);
   const { scene } = takeover;
   await takeover.start();
-  // The first measurement precedes the record of the takeover.
-  await eventually(() => expect(scene.server!.server.facts.disk.gauges().history_bytes).toBeLessThan(1 << 16));
+  // The first measurement precedes the record of the takeover. Of the logs, only the server's new one counts.
+  await eventually(() => expect(scene.server!.server.facts.disk.gauges().history_bytes).toBeLessThan(2 << 16));
   await takeover.start();
   await takeover.outgrow();
   expect(takeover.gone).toEqual([]);
