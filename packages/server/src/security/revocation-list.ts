@@ -4,7 +4,7 @@ import { constants, verify } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
 import { childrenOf, fieldsOf, library, parseDer, tagOf, tags } from './asn1.ts';
 import type { Node } from './asn1.ts';
-import { nameText } from './x509.ts';
+import { nameText } from './distinguished-name.ts';
 
 const oids = {
   subjectKey: '2.5.29.14',
