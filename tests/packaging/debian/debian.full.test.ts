@@ -108,12 +108,14 @@ test('the package is installed, started, upgraded and removed', async () => {
     await shell('corral create /kept value');
   });
 
-  await step("the README's undo works for an ordinary user at a terminal", async () => {
+  await step("the README's undo works for root at a terminal, and another user is told so", async () => {
     const [, block] = /## Undo a mistake\n[^]*?```sh.*\n([^]*?)```/.exec(readFileSync(asset('README.md'), 'utf8'))!;
     const [remove, history, restore] = block.split('\n').map((line) => line.replace(/ *#.*/, ''));
-    const type = (line: string) => shell(`echo y | runuser -u alice -- script -qec '${line}' /dev/null`);
+    const type = (line: string, user = 'root') =>
+      shell(`echo y | runuser -u ${user} -- script -qec '${line}' /dev/null`);
     await shell('useradd --create-home alice; corral create /app hello; corral create /app/child world');
-    await type(remove);
+    await type(remove, 'alice');
+    await expect(type(history, 'alice')).rejects.toThrow('as a user who can read the data files');
     await expect(shell('corral get /app')).rejects.toThrow('NoNode');
     expect(await type(history)).toContain('hello');
     await type(restore);
