@@ -36,8 +36,8 @@ export const t = strings({
     (count: string) => `其中有 ${count} 个临时节点。正在运行的客户端会失去这些锁或注册信息。`,
   ],
   lostKinds: [
-    'The copy of a container or TTL node is persistent, so it is never deleted automatically. Only a move keeps these types, and not on Apache ZooKeeper.',
-    '容器节点和 TTL 节点的副本是持久节点，不会被自动删除。只有移动会保留这两种类型，在 Apache ZooKeeper 上则同样不保留。',
+    'The copy of a container or TTL node is persistent. Only a move on Corral keeps these types.',
+    '容器节点和 TTL 节点的副本是持久节点。只有在 Corral 上移动才会保留这两种类型。',
   ],
   typeCount: [
     (count: number) => `Type ${count}, the number of selected nodes, to confirm`,
