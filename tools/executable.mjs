@@ -1,5 +1,5 @@
 // Builds Corral as one file: Node, with the bundle, the console and the bill of materials inside. The same sources and the
-// same Node give the same bytes (docs/internals/decisions/0029-one-file-for-every-package.md).
+// same Node give the same bytes.
 
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

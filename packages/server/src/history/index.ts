@@ -1,4 +1,4 @@
-// History, undo and restore, for the CLI (docs/internals/decisions/0034).
+// History, undo and restore, for the CLI.
 
 export { labelsInDirectory } from '../storage/label-files.ts';
 export { labelBlockOf, parseLabels } from '../storage/label-format.ts';

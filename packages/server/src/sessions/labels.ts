@@ -1,4 +1,4 @@
-// Records who this server's clients are (decision 35). A connection gets a label (name, address, identities)
+// Records who this server's clients are. A connection gets a label (name, address, identities)
 // when it sends a name, writes, or stays open for a second, so a short anonymous session costs nothing.
 
 import { setTimeout as sleep } from 'node:timers/promises';
