@@ -56,9 +56,14 @@ it('every expression of the dashboard chooses job and ensemble, so that no other
   expect(expressions.filter((expr) => !expr.includes('{job="$job",ensemble="$ensemble"}'))).toEqual([]);
 });
 
-it.each(['monitoring.md', 'monitoring.zh-CN.md'])('%s lists each alert with its severity and runbook', async (page) => {
+it.each(['monitoring.md', 'monitoring.zh-CN.md'])('%s lists each alert with its urgency and runbook', async (page) => {
   const rules = (await read('prometheus.rules.yml')).split('- alert: ').slice(1);
-  const alerts = rules.map((rule) => `${/^\w+/.exec(rule)![0]} ${/severity: (\w+)/.exec(rule)![1]}`);
-  const rows = (await manual(page)).matchAll(/^\| `(Corral\w+)` +\| (\w+) +\|.*\| \[.+\]\(runbook\S+#\S+\) +\|$/gm);
-  expect([...rows].map(([, name, severity]) => `${name} ${severity}`).toSorted()).toEqual(alerts.toSorted());
+  const alerts = rules.map(
+    (rule) => `${/^\w+/.exec(rule)![0]} ${rule.includes('severity: critical') ? 'critical' : 'other'}`,
+  );
+  const namesIn = (cell: string, urgency: string): string[] =>
+    (cell.match(/Corral\w+/g) ?? []).map((name) => `${name} ${urgency}`);
+  const rows = [...(await manual(page)).matchAll(/^\| \[.+\]\(runbook\S+#\S+\) +\|(.*)\|(.*)\|$/gm)];
+  const listed = rows.flatMap(([, critical, other]) => [...namesIn(critical, 'critical'), ...namesIn(other, 'other')]);
+  expect(listed.toSorted()).toEqual(alerts.toSorted());
 });
