@@ -93,7 +93,9 @@ async function write(options) {
   if (next === undefined) throw new Error('changes/ has no notes, so there is no next version');
   for (const [path, text] of next.files.set('CHANGELOG.md', next.changelog)) writeFileSync(join(root, path), text);
   for (const { path } of next.notes) rmSync(path);
-  console.log(`Version ${next.version} is written. In CHANGELOG.md, begin it with a summary of about three sentences.`);
+  console.log(
+    `Version ${next.version} is written. In CHANGELOG.md, begin it with what users gain, and update CHANGELOG.zh-CN.md.`,
+  );
   console.log(`Review and commit it, then push the tag v${next.version}.`);
 }
 

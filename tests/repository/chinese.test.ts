@@ -11,9 +11,9 @@ import { root } from '../harness/places.ts';
 const docs = (await readdir(join(root, 'docs'), { recursive: true })).map(
   (name) => `docs/${name.replaceAll(sep, '/')}`,
 );
-const guide = docs.filter((name) => /^docs\/(guide|upgrades|start|README)\b/.test(name));
+const guide = docs.filter((name) => /^docs\/(guide|start|README)\b/.test(name));
 const glossaryPage = 'docs/reference/glossary.zh-CN.md';
-const pages = ['README.zh-CN.md', ...docs.filter((name) => name.endsWith('.zh-CN.md'))];
+const pages = ['README.zh-CN.md', 'CHANGELOG.zh-CN.md', ...docs.filter((name) => name.endsWith('.zh-CN.md'))];
 const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');
 
 /** Code blocks and inline code are not checked as prose. */
@@ -121,6 +121,12 @@ describe('a page and its Chinese twin', () => {
     const own = page.split('/').at(-1)!.replace('.zh-CN.md', '');
     const english = links.filter((link) => link !== own && existsSync(join(root, dirname(page), `${link}.zh-CN.md`)));
     expect(english).toEqual([]);
+  });
+
+  it('the changelogs have the same releases, and as many entries in each', async () => {
+    const releasesOf = async (page: string): Promise<string[]> =>
+      (await read(page)).split(/^## /m).map((text) => `${/^\d.*/.exec(text)?.[0] ?? ''}: ${text.split(/^- /m).length}`);
+    expect(await releasesOf('CHANGELOG.zh-CN.md')).toEqual(await releasesOf('CHANGELOG.md'));
   });
 
   it('has a Chinese twin for every page of the guide', () => {

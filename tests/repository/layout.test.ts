@@ -11,7 +11,7 @@ const below = (folder: string): string[] =>
 const pages = below('docs').filter((name) => name.endsWith('.md') && !/\.(zh-CN|api)\.md$/.test(name));
 
 it('every page is in the folder of one kind of reader', () => {
-  const place = /^(guide\/(concepts|develop|operate|migrate)|reference|upgrades|internals(\/decisions)?)\/[^/]+$/;
+  const place = /^(guide\/(concepts|develop|operate|migrate)|reference|internals(\/decisions)?)\/[^/]+$/;
   expect(pages.filter((name) => !place.test(name)).sort()).toEqual(['README.md', 'start.md']);
 });
 

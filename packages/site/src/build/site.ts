@@ -121,12 +121,10 @@ function explorerPage(language: Language): Page {
   return { source: explorerSource, language, contentLanguage: language, html, headings, entries: [] };
 }
 
-/** Upgrade notes, the changelog and the pages for contributors mention everything, but seldom answer a user's question. */
+/** The changelog and the pages for contributors mention everything, but seldom answer a user's question. */
 function weightOf(source: string): number {
   if (isGuide(source)) return weights.guide;
-  const isBackground = /^(docs\/(upgrades|internals)\/|CHANGELOG|CONTRIBUTING|(bench|changes|packages|tests)\/)/.test(
-    source,
-  );
+  const isBackground = /^(docs\/internals\/|CHANGELOG|CONTRIBUTING|(bench|changes|packages|tests)\/)/.test(source);
   return isBackground ? weights.background : weights.reference;
 }
 
