@@ -1,5 +1,5 @@
 // Builds Corral as one file: Node, with the bundle, the console and the bill of materials inside. The same sources and the
-// same Node give the same bytes.
+// same Node give the same bytes. That rules out V8's code cache and snapshots.
 
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

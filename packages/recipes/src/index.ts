@@ -1,4 +1,9 @@
 // Recipes for Corral and ZooKeeper: locks, queues, elections and other common uses, as functions of a client.
+//
+// They are not methods, so that a program loads only those that it uses, and others' recipes get the same primitives.
+//
+// In all public names, a noun creates a handle and sends nothing, and a verb returns a promise. `acquire` waits,
+// `tryAcquire` does not, and `release` ends a hold. Options in milliseconds have no suffix.
 
 export { lock } from './locks/lock.ts';
 export type { HeldLock, Lock, LockOptions } from './locks/lock.ts';

@@ -1,4 +1,6 @@
 // `npm run site [-- DIRECTORY]`: builds the documentation as static pages, by default into dist/site.
+//
+// The site must work from local files, for which the usual generators need a server.
 
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';

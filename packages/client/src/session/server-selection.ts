@@ -2,6 +2,9 @@
 // an established connection is lost.
 //
 //   idle -> dialing -> handshaking -> (authenticating) -> (syncing) -> live -> backoff -> dialing ...   any -> closed
+//
+// An attempt keeps its full time unless another server proves better. A short limit would fail slow handshakes, two
+// connect requests would race for the session, and asking all servers would multiply a reconnect storm.
 
 import { Silence } from '../lib/connect-errors.ts';
 import type { EffectQueue, SessionOptions } from './session-events.ts';

@@ -1,5 +1,7 @@
 // Assertions that hold for any input. A violation is a defect in Corral, and the state in memory may be wrong, so the
 // engine halts and the next start recovers from disk.
+//
+// Validate external input instead of asserting on it, or a client could stop a server.
 
 /**
  * Asserts an invariant. Keep `facts` cheap: they are built on every call, but read only on failure.

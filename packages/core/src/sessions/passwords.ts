@@ -1,5 +1,8 @@
 // Session passwords. No format has room to store them, so every server derives them from the session's id: with a secret
 // key, or by Apache's public formula if an Apache member may have to check them. The id says which of the two applies.
+//
+// The roster carries the key. In the tree it would appear in exports, and a key file would leave ensembles open by
+// default.
 
 import { limits, sameSecret } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';

@@ -1,5 +1,8 @@
 // The memory of log records. A transaction is encoded once, into a segment; the disk, the history and apply all read it
 // there. This class owns the segments and reuses one when its last reader is done.
+//
+// Fresh buffers would cost page faults and major collections. A record is valid until it is durable, applied and
+// trimmed from the history, plus the current input. Copy bytes that you need for longer.
 
 import { JuteWriter, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';

@@ -1,5 +1,8 @@
 // Zab's interfaces: its settings, the state machine that it replicates, and its roles. To Zab, a transaction is opaque
 // bytes with a zxid.
+//
+// Zab calls the state machine within a step, not through a queue, because the packets of one socket read depend on each
+// other.
 
 import type {
   EnsembleConfig,

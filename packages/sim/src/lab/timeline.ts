@@ -1,5 +1,5 @@
 // A run with its state at every moment, that is after each event and statement. To continue from an earlier moment, the
-// statements up to it are replayed.
+// statements up to it are replayed. Cloning the world would be faster, but a missed field would silently change the run.
 
 import { Violation } from '../ghost/violation.ts';
 import { plainKnobs } from '../knobs/knobs.ts';

@@ -1,6 +1,6 @@
 // Safety rules that a learner enforces against any leader: committed transactions are never dropped, the epoch cannot
 // jump far, currentEpoch is written after the history, and an unreadable or out-of-order transaction is neither logged
-// nor skipped.
+// nor skipped. Logging it would make the directory unreadable, and skipping it would let replicas diverge.
 
 import { EnsembleConfigError, ProtocolError, epochOf, formatZxid } from '@corral/protocol';
 import type { Epoch, Zxid } from '@corral/protocol';
