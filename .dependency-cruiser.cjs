@@ -34,7 +34,7 @@ const layers = {
   'protocol/src': 'base checksums jute paths names sasl client quorum admin',
   'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
   'core/src/pipeline': 'keeper-format connection context requests writes keeper clients',
-  'server/src': `platform checksums text.ts util admin-client logging config cluster security storage data-tools history net threads host
+  'server/src': `platform checksums text.ts util admin-client logging config security cluster storage data-tools history net threads host
     metrics load tracing sessions status backfill four-letter http config-tools embedded.ts lifecycle`,
   'server/src/http': 'common admin api',
   'server/src/http/api': 'common web session context tree operations subtrees changes events handlers',

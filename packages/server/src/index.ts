@@ -44,10 +44,9 @@ export { labelBlockOf, parseLabels } from './storage/label-format.ts';
 export { LabelIndex } from './storage/label-index.ts';
 export type { ClientLabels } from './storage/label-index.ts';
 /** Helpers for TLS and SASL configuration files. Certificates are created by `@corral/server/authority`. */
-export { warningDays } from './cluster/checks.ts';
 export { javaClientKerberos, javaClientLogin, javaClientTls } from './security/java-client.ts';
 export type { JavaKerberosLogin } from './security/java-client.ts';
-export { daysUntil } from './security/security.ts';
+export { daysUntil, warningDays } from './security/expiry.ts';
 export { readCertificates, readKeyPair } from './security/stores.ts';
 export { ownCredentials } from './security/tls-context.ts';
 export { hashOfCas } from './security/trust-summary.ts';

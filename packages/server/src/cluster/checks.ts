@@ -11,8 +11,6 @@ import { revocations, settings, trust } from './diagnosis/settings.ts';
 import { clock, latency, writes } from './diagnosis/speed.ts';
 import { treeSize } from './tree-size.ts';
 
-export { warningDays } from './diagnosis/security.ts';
-
 function versions(facts: LiveFacts): Finding[] {
   const found = new Set(facts.status.members.flatMap(({ version }) => version ?? []));
   const unchecked = withoutStatus(facts, 'version');

@@ -4,7 +4,7 @@
 export * from '../admin-client/index.ts';
 export { isAnyAddress, listed, preview, previewJson, reconfigAdvice, withSilentJoiners } from './change.ts';
 export type { Change, Preview } from './change.ts';
-export { diagnoseLive, warningDays } from './checks.ts';
+export { diagnoseLive } from './checks.ts';
 export type { Checked } from './checks.ts';
 export { grouped, treeLimits } from './diagnosis/facts.ts';
 export type { AdminProbe, Finding, LiveFacts, Report, TreeFacts } from './diagnosis/facts.ts';

@@ -1,10 +1,9 @@
 // Compares the size of the tree with its limit, and that limit with the memory of each member.
 
 import { byteText } from '@corral/protocol';
+import { treeWarningShare } from '../config/memory-limits.ts';
 import type { Sentence } from './members.ts';
 
-/** The part of `treeBytesMax` from which the log, the doctor and the console warn. */
-export const treeWarningShare = 0.8;
 /** Equal machines report slightly different amounts of memory. */
 const memoryTolerance = 1.05;
 

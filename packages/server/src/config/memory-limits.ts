@@ -34,6 +34,9 @@ export interface MemoryLimits {
 
 type LearnerMemory = NonNullable<EnsembleOptions['learnerMemory']>;
 
+/** The part of `treeBytesMax` from which the log, the doctor and the console warn. */
+export const treeWarningShare = 0.8;
+
 const mebibyte = 1 << 20;
 /** The part of the heap limit that the young generation and an empty server take. */
 const reservedHeapBytes = 80 * mebibyte;

@@ -3,9 +3,8 @@
 import { RecoveryRefused, logFilesIn, recover } from '@corral/core';
 import type { TreeMeter } from '@corral/core';
 import { byteText } from '@corral/protocol';
-import { treeWarningShare } from '../cluster/tree-size.ts';
 import type { LoadedConfig } from '../config/load.ts';
-import { availableMemory, throttlingWarning, treeCapacity } from '../config/memory-limits.ts';
+import { availableMemory, throttlingWarning, treeCapacity, treeWarningShare } from '../config/memory-limits.ts';
 import { NodeFiles, errorCode } from '../storage/node-files.ts';
 import { directoriesOf } from './doctor.ts';
 import type { Diagnosis, Finding } from './doctor.ts';

@@ -2,8 +2,7 @@
 
 import { nodeBytes } from '@corral/core';
 import type { EngineView } from '@corral/core';
-import { treeWarningShare } from '../cluster/tree-size.ts';
-import { throttlingWarning } from '../config/memory-limits.ts';
+import { throttlingWarning, treeWarningShare } from '../config/memory-limits.ts';
 import type { Logger } from '../logging/logger.ts';
 import type { Growth, SubtreeGrowth } from './growth.ts';
 

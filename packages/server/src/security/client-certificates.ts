@@ -1,7 +1,7 @@
 // Announces the expiry of clients' certificates. A client may stay connected for months, and would otherwise learn of
 // it only when it cannot reconnect.
 
-import { warningDays } from '../cluster/checks.ts';
+import { warningDays } from './expiry.ts';
 import type { Logger } from '../logging/logger.ts';
 import { describeExpiry } from './tls-context.ts';
 

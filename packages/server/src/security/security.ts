@@ -3,7 +3,6 @@
 import type { Credentials } from '@corral/kerberos';
 import { saslServices, systemNames } from '@corral/protocol';
 import type { Member, SaslAcceptor } from '@corral/protocol';
-import { warningDays } from '../cluster/checks.ts';
 import { isLoopback } from '../util/addresses.ts';
 import {
   adminAcceptsClients,
@@ -19,6 +18,7 @@ import type { TlsSettings } from '../config/settings-security.ts';
 import type { Logger } from '../logging/logger.ts';
 import { isRevoked } from './chains.ts';
 import { ClientCertificates } from './client-certificates.ts';
+import { daysUntil, warningDays } from './expiry.ts';
 import { Holders } from './holders.ts';
 import { ClientLogins } from './kerberos/client-logins.ts';
 import { Kerberos } from './kerberos/kerberos.ts';
@@ -35,9 +35,8 @@ import { WatchedFiles } from './watched-files.ts';
 import { namesHost, subjectOf } from './x509.ts';
 
 const pollMs = 500;
-const dayMs = 86_400_000;
 
-export const daysUntil = (at: number, now: number): number => Math.floor((at - now) / dayMs);
+const dayMs = 86_400_000;
 
 type SecurityConfig = Pick<LoadedConfig, 'config' | 'ensemble'>;
 

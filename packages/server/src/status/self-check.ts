@@ -3,7 +3,7 @@
 
 import { formatHostPort } from '@corral/protocol';
 import type { SelfCheck } from '@corral/protocol';
-import { comparedSettings } from '../cluster/diagnosis/settings.ts';
+import { comparedSettings } from '../config/compared-settings.ts';
 import { valueText } from '../config/format-value.ts';
 import { ConfigError } from '../config/load.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';

@@ -5,7 +5,7 @@ import type { EnsembleConfig, SelfCheck } from '@corral/protocol';
 import { objectsIn, textOf } from '../../admin-client/index.ts';
 import type { Answer } from '../../admin-client/index.ts';
 import type { Report, Values } from './facts.ts';
-import { comparedSettings } from './settings.ts';
+import { comparedSettings } from '../../config/compared-settings.ts';
 
 export const readMetrics = (mntr: string): Values =>
   Object.fromEntries([...mntr.matchAll(/^zk_(\S+)\s+(\S+)/gm)].map(([, name, value]) => [name, Number(value)]));

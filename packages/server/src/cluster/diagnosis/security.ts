@@ -1,11 +1,9 @@
 // Checks certificates, authentication, the root's ACL and the admin ports.
 
 import { counted, perms } from '@corral/protocol';
+import { warningDays } from '../../security/expiry.ts';
 import { fromEach, hasMetrics, metricsWith, notRun, notRunOn, note, warning } from './facts.ts';
 import type { Finding, LiveFacts, Report, Values } from './facts.ts';
-
-/** Days before a certificate's expiry at which warnings start. */
-export const warningDays = 30;
 
 const expiryText = (days: number): string => (days < 0 ? 'has expired' : `expires in ${counted(days, 'day')}`);
 

@@ -1,52 +1,11 @@
 // Compares the members' settings, CAs and revocations. They differ during every rolling change, so none is a problem.
 
 import { counted } from '@corral/protocol';
+import { comparedSettings, mustAgree } from '../../config/compared-settings.ts';
 import { fromEach, grouped, metricsWith, notRunOn, note, warning } from './facts.ts';
 import type { Finding, LiveFacts } from './facts.ts';
 import { groupsText } from './member-lists.ts';
 import { isStandalone } from './membership.ts';
-
-/** If these differ, the members fail to work together, or a client's rights and results depend on its server. */
-const mustAgree = [
-  'reconfigEnabled',
-  'tickTime',
-  'jute.maxbuffer',
-  'extendedTypesEnabled',
-  'enforceQuota',
-  'skipACL',
-  'enforce.auth.enabled',
-  'DigestAuthenticationProvider.digestAlg',
-  'DigestAuthenticationProvider.superDigest',
-  'X509AuthenticationProvider.superUser',
-  'X509AuthenticationProvider.superUser.*',
-  'superUser',
-  'ssl.clientAuth',
-  'ssl.crl.location',
-  'ssl.quorum.crl.location',
-  'admin.certificates',
-  'sslQuorum',
-  'quorum.auth.enableSasl',
-  'quorum.auth.serverRequireSasl',
-];
-
-/** These may differ on purpose, as on the observers of a remote site. */
-const mayDiffer = [
-  'initLimit',
-  'syncLimit',
-  'minSessionTimeout',
-  'maxSessionTimeout',
-  'maxClientCnxns',
-  'maxCnxns',
-  'localSessionsEnabled',
-  'portUnification',
-  'forceSync',
-  'autopurge.purgeInterval',
-  'autopurge.snapRetainCount',
-  'admin.enableServer',
-];
-
-/** The settings that a server publishes with `vote`, to callers that may also use `conf`. */
-export const comparedSettings: readonly string[] = [...mustAgree, ...mayDiffer];
 
 /** Values that are sometimes wanted, with what they risk. */
 const risks = [
