@@ -56,7 +56,7 @@ export default defineConfig({
       reporter: ['text-summary', 'html', 'lcovonly'],
     },
     exclude: [...configDefaults.exclude, '**/{dist,test-data}/**', ...(isFull ? [] : ['**/*.full.test.ts'])],
-    server: { deps: isBuilt ? { external: [/\/packages\/\w+\/dist\//] } : { inline: [/@corral\//] } },
+    server: { deps: isBuilt ? { external: [/\/packages\/[\w-]+\/dist\//] } : { inline: [/@corral\//] } },
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     slowTestThreshold: 10_000,

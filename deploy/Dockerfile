@@ -8,18 +8,28 @@ WORKDIR /build
 # Manifests first, so that the npm ci layer stays cached when only sources change.
 COPY package.json package-lock.json ./
 COPY bench/package.json bench/
+COPY packages/admin/package.json packages/admin/
+COPY packages/admin-client/package.json packages/admin-client/
 COPY packages/api/package.json packages/api/
+COPY packages/authority/package.json packages/authority/
 COPY packages/cli/package.json packages/cli/
 COPY packages/client/package.json packages/client/
+COPY packages/config/package.json packages/config/
 COPY packages/console/package.json packages/console/
 COPY packages/core/package.json packages/core/
+COPY packages/doctor/package.json packages/doctor/
+COPY packages/history/package.json packages/history/
 COPY packages/kerberos/package.json packages/kerberos/
+COPY packages/member/package.json packages/member/
+COPY packages/platform/package.json packages/platform/
 COPY packages/protocol/package.json packages/protocol/
 COPY packages/recipes/package.json packages/recipes/
+COPY packages/security/package.json packages/security/
 COPY packages/server/package.json packages/server/
 COPY packages/shell/package.json packages/shell/
 COPY packages/sim/package.json packages/sim/
 COPY packages/site/package.json packages/site/
+COPY packages/storage/package.json packages/storage/
 COPY packages/testing/package.json packages/testing/
 RUN npm ci --no-audit --no-fund --ignore-scripts
 COPY . .

@@ -60,6 +60,10 @@ const on310 = (tier, paths) => ({
   reads: paths,
 });
 
+/** The packages that make up a server. */
+export const serverPackages =
+  'platform config security authority storage history admin-client member doctor admin server'.split(' ');
+
 /** In each lane, the parts with the longest files come first, so that all workers end together. @type {Record<string, Part>} */
 export const parts = {
   smoke: { tiers: ['quick'], paths: ['tests/smoke/'] },
@@ -67,7 +71,7 @@ export const parts = {
     tiers: ['quick', 'soak'],
     paths: ['packages/', 'bench/', 'tools/', 'tests/harness/'],
     // On Windows, tests/harness/setup.ts replaces node:path for some of them.
-    mocked: process.platform === 'win32' ? ['server', 'cli'] : [],
+    mocked: process.platform === 'win32' ? [...serverPackages, 'cli'] : [],
     shared: true,
   },
   // Not `shared`: a module that one file has replaced would stay replaced for the next.
@@ -76,12 +80,13 @@ export const parts = {
     paths: [
       ...under('packages/cli/src', 'admin-client/ commands/cluster/reconfigure. installation/plain-server.'),
       ...under('packages/cli/src', 'commands/console/members.'),
-      ...under('packages/server/src', 'platform/platform. storage/node-files. storage/node-storage.'),
-      ...under('packages/server/src', 'config-tools/review-reconfig. cluster/roll-call.'),
+      ...under('packages/storage/src', 'node-files. node-storage.'),
+      ...under('packages/doctor/src', 'config/review-reconfig. ensemble/roll-call.'),
+      'packages/platform/src/os/os.',
       'packages/console/src/explorer/narration.',
       ...under('bench', 'generator/etcd/load-etcd. generator/generator. suites/compare/measure.'),
     ],
-    mocked: ['server', 'cli'],
+    mocked: [...serverPackages, 'cli'],
   },
   repository: { tiers: ['quick'], paths: ['tests/repository/'], reads: everything, shared: true },
 

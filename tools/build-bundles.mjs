@@ -9,7 +9,7 @@ import { inWorkspace, published, root, workspaceManifest } from './release/packa
 const modified = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
 // The packages are made from the compiled files, so they get the build id too.
-const versionFiles = [inWorkspace('cli', 'dist/lib/version.js'), inWorkspace('server', 'dist/util/version.js')];
+const versionFiles = [inWorkspace('cli', 'dist/lib/version.js'), inWorkspace('platform', 'dist/version.js')];
 const id = buildIdOf(root);
 for (const file of versionFiles) {
   const code = readFileSync(file, 'utf8');

@@ -1,7 +1,7 @@
 // `npm run ensemble -- [--base-port 2181] [--data ./data]`: an alias of `corral dev --nodes 3 --persist ./data`.
 
 import { join } from 'node:path';
-import { hasLostParent } from '../packages/server/dist/platform/index.js';
+import { hasLostParent } from '../packages/platform/dist/index.js';
 
 const command = join('node_modules', '.bin', 'corral');
 const flags = process.argv.splice(2).map((flag) => flag.replace(/^--data(?==|$)/, '--persist'));

@@ -1,7 +1,7 @@
 // Why a setting is accepted without effect, in Chinese. Only the reference shows these; the console lists no such setting.
 
 /**
- * Keyed by the English reasons in packages/server/src/config/settings-ignored.ts.
+ * Keyed by the English reasons in packages/config/src/settings-ignored.ts.
  * @type {Record<string, string | undefined>}
  */
 export const reasonsInChinese = {

@@ -137,8 +137,7 @@ async function consoleTranslations() {
 
 async function main() {
   const { ops, errorTable } = await import('../packages/protocol/dist/index.js');
-  const { settingsTables, metricsReference, adminReference } =
-    await import('../packages/server/dist/config-tools/reference.js');
+  const { settingsTables, metricsReference, adminReference } = await import('../packages/server/dist/reference.js');
   const cliText = await (await import('../packages/cli/dist/reference.js')).cliReference();
   const httpApi = await import('../packages/api/dist/index.js');
   const tables = referencePages({

@@ -4,7 +4,7 @@ import { reasonsInChinese } from './ignored-settings.mjs';
 import { escaped, generated, table, translated } from './markdown.mjs';
 
 /**
- * @typedef {typeof import('../packages/server/dist/config-tools/reference.js').settingsTables} SettingsTables
+ * @typedef {typeof import('../packages/server/dist/reference.js').settingsTables} SettingsTables
  * @typedef {SettingsTables['chapters'][number]['settings'][number]} Setting
  * @typedef {typeof import('../packages/console/src/strings/reference.ts')} Chinese
  */
@@ -61,7 +61,7 @@ export function settingsPage({ chapters, ignoredKeys, words }) {
   });
   const ignored = ignoredKeys.map(({ key, reason }) => [`\`${key}\``, reason]);
   return [
-    generated('the tables in packages/server/src'),
+    generated('the tables in packages/config/src'),
     '',
     '# Settings',
     '',
@@ -129,7 +129,7 @@ export function chineseSettingsPage({ chapters, ignoredKeys, words }, chinese) {
     translated(reasonsInChinese[reason], `the reason for ignoring ${key}`),
   ]);
   return [
-    generated('the tables in packages/server/src and packages/console/src/strings'),
+    generated('the tables in packages/config/src and packages/console/src/strings'),
     '',
     '# 配置项',
     '',

@@ -9,7 +9,7 @@ import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { apartFromTerminal, hasLostParent, requestStop } from '../packages/server/dist/platform/index.js';
+import { apartFromTerminal, hasLostParent, requestStop } from '../packages/platform/dist/index.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const corral = fileURLToPath(new URL('../packages/cli/bin/corral.js', import.meta.url));

@@ -9,7 +9,7 @@ const suite = 'TLS_AES_128_GCM_SHA256';
 
 /** Writes the stores into `directory`, and returns the lines of zoo.cfg that all members share. */
 export async function prepareTls(directory: string): Promise<string[]> {
-  const { keyStoreOf, localCredentials } = await import('@corral/server/authority');
+  const { keyStoreOf, localCredentials } = await import('@corral/authority');
   const credentials = await localCredentials();
   writeFileSync(join(directory, 'own.pem'), keyStoreOf(credentials));
   writeFileSync(join(directory, 'ca.pem'), credentials.ca);

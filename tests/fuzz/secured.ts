@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { connect, createSecureContext } from 'node:tls';
-import { keyStoreOf, localCredentials } from '@corral/server/authority';
+import { keyStoreOf, localCredentials } from '@corral/authority';
 import { suiteDir, tempDir } from '../harness/scoped.ts';
 import type { Settings } from '../harness/server.ts';
 

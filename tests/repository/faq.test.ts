@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { foreignMessages, messagesOf } from '../harness/faq.ts';
 import { asset } from '../harness/places.ts';
+import { serverPackages } from '../tiers.mjs';
 
 /** A package's source without tests and comments, either of which could repeat a message that is gone. */
 function codeOf(name: string): string {
@@ -17,7 +18,7 @@ function codeOf(name: string): string {
 
 // tests/compat/clients/faq.full.test.ts checks the foreign ones.
 it('every message of Corral in the FAQ is in the source', () => {
-  const code = ['protocol', 'core', 'server', 'client'].map(codeOf).join('\n');
+  const code = ['protocol', 'core', ...serverPackages, 'client'].map(codeOf).join('\n');
   const messages = messagesOf('faq.md').filter((message) => !foreignMessages.includes(message));
   expect(messages).not.toEqual([]);
   expect(messages.filter((message) => !code.includes(message))).toEqual([]);

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import * as tables from '../../packages/server/src/metrics/table.ts';
+import * as tables from '../../packages/member/src/metrics/table.ts';
 
 const read = (name: string): Promise<string> =>
   readFile(new URL(`../../deploy/monitoring/${name}`, import.meta.url), 'utf8');

@@ -3,9 +3,10 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { expect, test } from 'vitest';
-import { isTestedRuntime, testedMajors } from '../../packages/server/src/net/internals.ts';
+import { isTestedRuntime, testedMajors } from '../../packages/member/src/net/internals.ts';
 import { asset } from '../harness/places.ts';
 import { nodeVersion, olderNodes } from '../packaging/one-file/build.ts';
+import { serverPackages } from '../tiers.mjs';
 
 const read = (...path: string[]): string => readFileSync(asset(...path), 'utf8');
 
@@ -23,11 +24,11 @@ test('internals are on for the versions that are tested, and for no other runtim
 
 test('the decision page lists every file that uses an internal', () => {
   const page = read('docs/internals/decisions/0040-node-internals.md');
-  const users = readdirSync(asset('packages/server/src'), { recursive: true, encoding: 'utf8' })
+  const users = serverPackages
+    .map((name) => `packages/${name}/src`)
+    .flatMap((dir) => readdirSync(asset(dir), { recursive: true, encoding: 'utf8' }).map((file) => `${dir}/${file}`))
     .filter((file) => /(?<!\.test)\.ts$/.test(file))
-    .filter((file) =>
-      /\b_handle\b|\.binding\(|internalHandle|setFlagsFromString/.test(read('packages/server/src', file)),
-    );
+    .filter((file) => /\b_handle\b|\.binding\(|internalHandle|setFlagsFromString/.test(read(file)));
   expect(users).not.toEqual([]);
   for (const file of users) expect(page).toContain(`/${basename(file)}`);
 });

@@ -15,7 +15,7 @@ import {
   meaningsInChinese,
 } from '../../packages/console/src/strings/setting-meanings.ts';
 import { defaultsInChinese } from '../../packages/console/src/strings/setting-values.ts';
-import { settingsTables } from '../../packages/server/src/config-tools/reference.ts';
+import { settingsTables } from '../../packages/server/src/reference.ts';
 import { explainedErrors, explanations } from '../../packages/shell/src/explanations.ts';
 
 const { chapters } = settingsTables;

@@ -1,7 +1,8 @@
-// Text that users supply goes through the decoder in packages/server/src/text.ts. Node's own would garble it silently.
+// Text that users supply goes through the decoder in packages/platform/src/text.ts. Node's own would garble it silently.
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { serverPackages } from '../tiers.mjs';
 
 const packages = new URL('../../packages/', import.meta.url);
 
@@ -16,16 +17,16 @@ const exceptions: Record<string, readonly string[]> = {
   'cli/src/installation/java-security.ts': ['a file of the JDK, which is Latin-1'],
   'cli/src/installation/start-files.ts': ['looks for the bytes that bash misreads'],
   'cli/src/lib/values.ts': ['the data of a node', 'decoded on the next line'],
-  'server/src/http/api/web/ui.ts': ['files of the console'],
-  'server/src/config/java-paths.ts': ['reads the bytes as Java does, to compare the two readings'],
-  'server/src/config/load.ts': ['decoded on the next line'],
-  'server/src/platform/memory.ts': ['files of the kernel'],
-  'server/src/security/watched-files.ts': ['key stores may be binary; text is decoded below'],
-  'server/src/storage/label-files.ts': ['our own files'],
-  'server/src/storage/last-restore.ts': ['our own file'],
-  'server/src/storage/log-index-file.ts': ['our own file'],
-  'server/src/storage/retention-file.ts': ['our own file'],
-  'server/src/storage/takeover.ts': ['our own file', 'the same, blocking'],
+  'admin/src/api/web/ui.ts': ['files of the console'],
+  'config/src/java-paths.ts': ['reads the bytes as Java does, to compare the two readings'],
+  'config/src/load.ts': ['decoded on the next line'],
+  'platform/src/os/memory.ts': ['files of the kernel'],
+  'security/src/watched-files.ts': ['key stores may be binary; text is decoded below'],
+  'storage/src/label-files.ts': ['our own files'],
+  'storage/src/last-restore.ts': ['our own file'],
+  'storage/src/log-index-file.ts': ['our own file'],
+  'storage/src/retention-file.ts': ['our own file'],
+  'storage/src/takeover.ts': ['our own file', 'the same, blocking'],
 };
 
 function rawReads(source: string): number {
@@ -37,7 +38,7 @@ function rawReads(source: string): number {
 }
 
 it('every file that the product reads is decoded by the one reader, or is a listed exception', () => {
-  const sources = ['cli', 'server', 'testing'].flatMap((name) =>
+  const sources = ['cli', ...serverPackages, 'testing'].flatMap((name) =>
     readdirSync(new URL(`${name}/src`, packages), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
       .map((file) => `${name}/src/${file.replaceAll('\\', '/')}`),

@@ -54,7 +54,7 @@ async function chunksOf(root, input, output) {
 export async function bundle(root) {
   const chunks = [
     ...(await chunksOf(root, { main: 'packages/cli/src/main.ts' }, { codeSplitting: true })),
-    ...(await chunksOf(root, { worker: 'packages/server/src/threads/worker.ts' }, { codeSplitting: false })),
+    ...(await chunksOf(root, { worker: 'packages/member/src/threads/worker.ts' }, { codeSplitting: false })),
   ];
   const code = new Map(chunks.map((chunk) => [chunk.fileName, chunk.code]));
   const imports = chunks.flatMap((chunk) => [...chunk.imports, ...chunk.dynamicImports]);

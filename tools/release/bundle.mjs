@@ -7,7 +7,7 @@ import { rolldown } from 'rolldown';
 import { fileOf, hasCommonJs, inWorkspace, isInside, packageOf, root, workspaceManifest } from './packages.mjs';
 
 const consoleFiles = inWorkspace('console', 'dist', 'ui');
-const worker = inWorkspace('server', 'dist', 'threads', 'worker.js');
+const worker = inWorkspace('member', 'dist', 'threads', 'worker.js');
 const kerberosHelper = inWorkspace('kerberos', 'dist', 'helper', 'main.js');
 
 /** Files that the code opens by URL, with their path relative to dist/ of the published package. */

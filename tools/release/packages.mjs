@@ -25,7 +25,7 @@ export const published = [
   { name: 'client', entries: ['.', './core', './kerberos', './opentelemetry'], browser: './core', install: '' },
   { name: 'recipes', entries: ['.'], sharesClient: true, install: '@corral/client ' },
   { name: 'testing', entries: ['.', './portable', './vitest', './node'], sharesClient: true, install: '--save-dev ' },
-  { name: 'server', entries: ['.', './authority'], install: '' },
+  { name: 'server', entries: ['.'], install: '' },
   { name: 'cli', entries: ['.'], install: '--global ' },
 ];
 

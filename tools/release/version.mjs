@@ -6,7 +6,7 @@ import { join } from 'node:path';
 /** Files other than manifests, each with the text that precedes the version. */
 const mentions = [
   ['packages/cli/src/lib/version.ts', "version = '"],
-  ['packages/server/src/util/version.ts', "corralVersion = '"],
+  ['packages/platform/src/version.ts', "corralVersion = '"],
   ['docs/reference/openapi.json', '"version": "'],
   ['deploy/helm/corral/Chart.yaml', 'version: '],
   ['deploy/helm/corral/Chart.yaml', 'appVersion: '],

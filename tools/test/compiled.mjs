@@ -10,7 +10,7 @@ const packages = fileURLToPath(new URL('../../packages/', import.meta.url)).repl
 /** The source file that an import names, if it may be one of ours. @param {string} name @param {string} importer */
 function sourceOf(name, importer) {
   if (name.startsWith('.')) return resolve(dirname(importer), name);
-  const [, folder, entry] = /^@corral\/(\w+)(.*)/.exec(name) ?? [];
+  const [, folder, entry] = /^@corral\/([\w-]+)(.*)/.exec(name) ?? [];
   if (folder === undefined) return undefined;
   const { exports } = JSON.parse(readFileSync(`${packages}${folder}/package.json`, 'utf8'));
   const source = exports?.[`.${entry}`]?.['corral-source'];
@@ -25,7 +25,7 @@ export const compiledPackages = (exceptions) => ({
   resolveId(name, importer = '') {
     const source = sourceOf(name, importer)?.replaceAll('\\', '/');
     if (!source?.startsWith(packages)) return undefined;
-    const [, folder, path] = /^(\w+)\/src\/(.*)\.ts$/.exec(source.slice(packages.length)) ?? [];
+    const [, folder, path] = /^([\w-]+)\/src\/(.*)\.ts$/.exec(source.slice(packages.length)) ?? [];
     if (folder === undefined || !existsSync(source)) return undefined;
     const compiled = `${packages}${folder}/dist/${path}.js`;
     // Test doubles and the console are not compiled.

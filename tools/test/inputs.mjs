@@ -10,7 +10,7 @@ const doc = /^(docs|changes|bench\/results)\/|\.md$/;
 const test = /\.test\.(ts|mjs)$/;
 /** Code and data of tests, apart from the harness. */
 const support =
-  /^(tests\/(?!harness\/).*\/|bench\/|packages\/\w+\/(test\/|mutants\/|corpus\.json|src\/(.*\/)?testing\/))|\.transcript$/;
+  /^(tests\/(?!harness\/).*\/|bench\/|packages\/[\w-]+\/(test\/|mutants\/|corpus\.json|src\/(.*\/)?testing\/))|\.transcript$/;
 /** An import, or the path of a child program or an asset. */
 const reference = /(?<=['`])(\.\.?|tests|bench|packages)\/[\w./-]+/g;
 /** An environment variable that sizes or selects tests. */

@@ -60,7 +60,7 @@ function processContext(): Context {
 
 async function serve(): Promise<number> {
   const { server, zkServer } = await import('./commands/server/server.ts');
-  (await import('@corral/server/platform')).acceptStopRequests();
+  (await import('@corral/platform')).acceptStopRequests();
   const { ownCommand } = await import('./lib/own-command.ts');
   const service = { command: ownCommand(), cwd: process.cwd(), context: processContext() };
   return calledAs === 'zkServer' ? zkServer({ ...service, argv }) : server({ ...service, argv: argv.slice(1) });

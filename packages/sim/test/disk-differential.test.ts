@@ -8,9 +8,8 @@ import { Disk, PlainFiles, PlainStorage, appendRawRecord, writeTxnPayload } from
 import type { SnapshotSource } from '@corral/core';
 import { JuteWriter, encodeText, zxidOf } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
+import { NodeStorage, promised } from '@corral/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { NodeStorage } from '../../server/src/storage/node-storage.ts';
-import { promised } from '../../server/src/storage/task.ts';
 import { SimDisk } from '../src/disk/disk.ts';
 import { Random } from '../src/base/random.ts';
 

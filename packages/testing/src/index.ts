@@ -7,7 +7,7 @@ export type { TestMember } from './api/test-member.ts';
 
 // Types that TestServer and TestEnsemble share.
 export type { Seed, TestService } from './api/service.ts';
-export type { FlatSettings } from '@corral/server/embedded';
+export type { FlatSettings } from '@corral/config';
 
 // Virtual time for tests.
 export { VirtualClock } from './time/time.ts';

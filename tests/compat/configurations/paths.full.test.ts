@@ -2,8 +2,8 @@
 
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConfigError, loadConfig } from '@corral/server';
 import { expect, test } from 'vitest';
+import { ConfigError, loadConfig } from '@corral/config';
 import { apacheClasspath } from '../../harness/apache.ts';
 import { aptInstall, javaCompile } from '../../harness/install.ts';
 import { asset } from '../../harness/places.ts';

@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { labelsInDirectory } from '@corral/server';
+import { labelsInDirectory } from '@corral/storage';
 import { expect, test } from 'vitest';
 import { startEnsemble, startServer } from '../../harness/fixtures.ts';
 import { eventually } from '../../harness/wait.ts';

@@ -1,4 +1,4 @@
-// Uses a built checkout, this one or a release, through its public entry points only.
+// Uses a built checkout, this one or a release, through the entries of its packages.
 
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import type * as Cli from '@corral/cli';
 import type { ServerOptions } from '../../harness/server.ts';
 
-export const load = <T>(checkout: string, name: 'cli' | 'server'): Promise<T> =>
+export const load = <T>(checkout: string, name: 'cli' | 'member'): Promise<T> =>
   import(pathToFileURL(join(checkout, 'packages', name, 'dist', 'index.js')).href) as Promise<T>;
 
 export const binOf = (checkout: string): string => join(checkout, 'packages', 'cli', 'bin', 'corral.js');

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Cli from '@corral/cli';
-import type * as ServerPackage from '@corral/server';
+import type * as Member from '@corral/member';
 import { run } from '../../harness/process.ts';
 import { binOf, corral, literalDefault, load } from './checkout.ts';
 
@@ -67,7 +67,7 @@ export async function* surface(checkout: string): AsyncGenerator<string> {
   for (const [name, code] of Object.entries(exitCodes)) yield `exit code ${name}=${code}`;
   yield* commands(checkout, []);
   yield* settings(checkout);
-  const { wordNames } = await load<typeof ServerPackage>(checkout, 'server');
+  const { wordNames } = await load<typeof Member>(checkout, 'member');
   for (const word of wordNames) yield `word ${word}`;
   const values = readFileSync(join(checkout, 'deploy', 'helm', 'corral', 'values.yaml'), 'utf8');
   for (const name of matches(values, /^(\w+):/gm)) yield `chart value ${name}`;

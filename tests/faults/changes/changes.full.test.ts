@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { changes, connect } from '@corral/client';
 import type { Client } from '@corral/client';
 import { logFilesIn } from '@corral/core';
-import { Purger } from '@corral/server';
+import { Purger } from '@corral/storage';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { startEnsemble, step } from '../../harness/fixtures.ts';

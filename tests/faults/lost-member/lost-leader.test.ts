@@ -3,8 +3,8 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAuthority, issue, keyStoreOf } from '@corral/server/authority';
 import { expect, test } from 'vitest';
+import { createAuthority, issue, keyStoreOf } from '@corral/authority';
 import { cProgram, goProgram, javaProgram, kazooProgram } from '../../compat/clients/install.ts';
 import { curatorClasspath } from '../../harness/curator.ts';
 import { Network } from '../../harness/network.ts';

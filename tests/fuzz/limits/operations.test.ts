@@ -1,7 +1,7 @@
 // Every operation, four-letter word and admin command in its most expensive forms.
 
+import { wordNames } from '@corral/member';
 import { opcodes } from '@corral/protocol';
-import { wordNames } from '@corral/server';
 import { describe, expect, test } from 'vitest';
 import { isFull } from '../../harness/tier.ts';
 import { Campaign } from './campaign.ts';

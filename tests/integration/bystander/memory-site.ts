@@ -3,14 +3,14 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
+import { loadSettings } from '@corral/config';
+import type { FlatSettings } from '@corral/config';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
+import { tuningOf } from '@corral/member';
 import { MemoryCluster } from '../../../packages/core/src/testing/memory-cluster.ts';
 import type { ClusterNode } from '../../../packages/core/src/testing/memory-cluster.ts';
 import { trickle } from '../../../packages/core/src/testing/slow-link.ts';
 import type { TestClient } from '../../../packages/core/src/testing/test-client.ts';
-import { loadSettings } from '../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
-import { tuningOf } from '../../../packages/server/src/host/replica-options.ts';
 import { shippedTimeouts } from '../../harness/server.ts';
 import type { Role, Site, Tenant } from './site.ts';
 

@@ -2,8 +2,8 @@
 
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAuthority, issue, keyStoreOf, revocationList } from '@corral/server/authority';
 import { onTestFinished } from 'vitest';
+import { createAuthority, issue, keyStoreOf, revocationList } from '@corral/authority';
 import { tempDir } from '../../harness/scoped.ts';
 import { started } from '../server/security/fixtures.ts';
 import { runLine } from './corral.ts';

@@ -3,13 +3,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { loadConfig } from '@corral/server';
+import { loadConfig } from '@corral/config';
+import { readUsersFile, usersFileLine } from '@corral/security';
 import { describe, expect, test } from 'vitest';
 import { splitFlags } from '../../../packages/cli/src/installation/java-options.ts';
 import { parseTreeSource } from '../../../packages/cli/src/transfer/tree-source.ts';
-import { imageLogins } from '../../../packages/server/src/config/image-logins.ts';
-import { parseJaas } from '../../../packages/server/src/security/jaas.ts';
-import { readUsersFile, usersFileLine } from '../../../packages/server/src/security/users.ts';
+import { imageLogins } from '../../../packages/config/src/image-logins.ts';
+import { parseJaas } from '../../../packages/security/src/jaas.ts';
 import { tempDir } from '../../harness/scoped.ts';
 import { corralBesideServer } from './corral.ts';
 

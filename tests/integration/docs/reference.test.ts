@@ -6,11 +6,7 @@ import * as httpApi from '@corral/api';
 import { errorTable, ops } from '@corral/protocol';
 import { cliReference } from '../../../packages/cli/src/reference.ts';
 import * as chinese from '../../../packages/console/src/strings/reference.ts';
-import {
-  adminReference,
-  metricsReference,
-  settingsTables,
-} from '../../../packages/server/src/config-tools/reference.ts';
+import { adminReference, metricsReference, settingsTables } from '../../../packages/server/src/reference.ts';
 
 interface Generator {
   readonly referencePages: (tables: Record<string, unknown>) => Record<string, string>;

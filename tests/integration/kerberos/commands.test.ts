@@ -2,8 +2,8 @@
 
 import { chownSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { reviewKerberos } from '@corral/server';
 import { expect, test } from 'vitest';
+import { reviewKerberos } from '@corral/doctor';
 import { aptInstall } from '../../harness/install.ts';
 import { corral } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';

@@ -2,11 +2,11 @@
 
 import { connect } from '@corral/client';
 import type { Client, SaslMechanism } from '@corral/client';
+import type { FlatSettings } from '@corral/config';
 import { onTestFinished } from 'vitest';
 import { Kdc } from '../../harness/kdc.ts';
 import type { KeytabLogin } from '../../harness/kdc.ts';
 import { started } from '../server/security/fixtures.ts';
-import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
 
 export interface Site {
   readonly kdc: Kdc;

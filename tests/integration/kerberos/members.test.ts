@@ -2,8 +2,8 @@
 
 import { hostname } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadSettings } from '../../../packages/server/src/embedded.ts';
-import { Kerberos } from '../../../packages/server/src/security/kerberos/kerberos.ts';
+import { loadSettings } from '@corral/config';
+import { Kerberos } from '@corral/security';
 import type { KeytabLogin } from '../../harness/kdc.ts';
 import { call, memberSasl } from '../server/security/peers.ts';
 import { startKdc } from './fixtures.ts';

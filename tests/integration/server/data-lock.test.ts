@@ -5,12 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeEach, expect, it } from 'vitest';
-import {
-  DataDirInUse,
-  dataDirHolder,
-  lockDataDir,
-  lockDataDirs,
-} from '../../../packages/server/src/storage/data-lock.ts';
+import { DataDirInUse, dataDirHolder, lockDataDir, lockDataDirs } from '@corral/storage';
 import { tempDir } from '../../harness/scoped.ts';
 
 let dir: string;
@@ -39,7 +34,7 @@ it('has at most one holder of many that start at once, and one in the end', asyn
 
 it('a killed process releases the lock, and a suspended one keeps it', async () => {
   const script = join(dir, 'hold.mjs');
-  const lock = fileURLToPath(new URL('../../../packages/server/dist/storage/data-lock.js', import.meta.url));
+  const lock = fileURLToPath(new URL('../../../packages/storage/dist/data-lock.js', import.meta.url));
   const data = join(dir, 'data');
   mkdirSync(data);
   writeFileSync(

@@ -6,12 +6,12 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { loadSettings } from '../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
-import { CorralServer } from '../../../packages/server/src/lifecycle/server.ts';
-import type { StartOptions } from '../../../packages/server/src/lifecycle/server.ts';
-import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
-import { dataDirHolder } from '../../../packages/server/src/storage/data-lock.ts';
+import { loadSettings } from '@corral/config';
+import type { FlatSettings } from '@corral/config';
+import { startServer } from '@corral/server';
+import { dataDirHolder } from '@corral/storage';
+import { CorralServer } from '../../../packages/server/src/server.ts';
+import type { StartOptions } from '../../../packages/server/src/server.ts';
 import { freePorts } from '../../harness/ports.ts';
 import { keptLog, newDir } from './security/fixtures.ts';
 

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { root } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';
 
-const platform = pathToFileURL(join(root, 'packages/server/dist/platform/index.js')).href;
+const platform = pathToFileURL(join(root, 'packages/platform/dist/index.js')).href;
 const oldMib = 300;
 const program = `import(${JSON.stringify(platform)}).then(({ heapLimit, youngHeapLimit }) => {
   const assumed = youngHeapLimit(Math.min(process.constrainedMemory() || Infinity, os.totalmem()));

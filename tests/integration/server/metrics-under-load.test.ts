@@ -3,7 +3,7 @@
 import { errorCodes } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import * as table from '../../../packages/server/src/metrics/table.ts';
+import * as table from '../../../packages/member/src/metrics/table.ts';
 import { TestEnsemble } from './serving-ensemble.ts';
 import type { ServingRole } from './serving-ensemble.ts';
 import { openAcl, WireClient } from './wire.ts';

@@ -1,7 +1,7 @@
 // Events that existing alerts look for in the log and the metrics.
 
 import { expect, it, vi } from 'vitest';
-import { Logger } from '../../../packages/server/src/logging/logger.ts';
+import { Logger } from '@corral/platform';
 import { apiServer } from './api/http.ts';
 
 it.each(['maxClientCnxns', 'maxCnxns'])('clients beyond %s leave one warning', async (limit) => {

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import type { Logger } from '../../../packages/server/src/logging/logger.ts';
-import { notifyReady } from '../../../packages/server/src/lifecycle/systemd-notify.ts';
+import type { Logger } from '@corral/platform';
+import { notifyReady } from '../../../packages/server/src/systemd-notify.ts';
 import { tempDir } from '../../harness/fixtures.ts';
 
 it('repeats the notification, which an old systemd can lose', async () => {

@@ -3,10 +3,10 @@
 import { readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { FlatSettings } from '@corral/config';
 import { errorCodes } from '@corral/protocol';
-import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
-import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
-import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import { startServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
 import { fetchAsOwner } from '../../harness/admin-socket.ts';
 import { tempDir } from '../../harness/scoped.ts';
 import { ByteStream } from '../../harness/wire/stream.ts';

@@ -1,7 +1,8 @@
 // The members of the harness's ensemble, run in this process so that a test can inspect them.
 
+import type { FlatSettings } from '@corral/config';
 import { startServer } from '@corral/server';
-import type { FlatSettings, RunningServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
 import { Ensemble } from '../../harness/ensemble.ts';
 import { shippedTimeouts } from '../../harness/server.ts';
 import type { Server } from '../../harness/server.ts';

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { loadSettings } from '@corral/config';
 import { JuteWriter, opcodes, records, traceContext } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
-import { loadSettings } from '../../../packages/server/src/embedded.ts';
 import { adminPort, started } from './security/fixtures.ts';
 
 const deadCollector = { 'otel.endpoint': 'http://127.0.0.1:9' };

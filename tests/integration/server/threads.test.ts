@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
 import { expect, it } from 'vitest';
-import { streakMin } from '../../../packages/server/src/threads/read-streak.ts';
+import { streakMin } from '../../../packages/member/src/threads/read-streak.ts';
 import { until } from '../../harness/wait.ts';
 import * as f from './security/fixtures.ts';
 import { WireClient } from './wire.ts';

@@ -3,8 +3,9 @@
 
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { FlatSettings } from '@corral/config';
 import { startServer } from '@corral/server';
-import type { FlatSettings, RunningServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
 import { shippedTimeouts } from '../../harness/server.ts';
 import { TestEnsemble } from './serving-ensemble.ts';
 import type { ServingRole } from './serving-ensemble.ts';
@@ -13,7 +14,7 @@ import type { Vectors } from './vectors.ts';
 import { sampled } from '../../harness/tier.ts';
 import { suiteDir } from '../../harness/scoped.ts';
 
-const recorded = new URL('../../../packages/server/test-data/client-vectors.json', import.meta.url);
+const recorded = new URL('test-data/client-vectors.json', import.meta.url);
 /** Drops the recorded time limits, so that machine load cannot fail the test. */
 const withoutLimits = (key: string, value: unknown): unknown => (key === 'timeoutMs' ? undefined : value);
 /** Deliberate difference: a wrong password does not disconnect the client. */

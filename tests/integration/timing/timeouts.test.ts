@@ -2,10 +2,10 @@
 // they overlap.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { loadSettings } from '@corral/config';
 import { packetTypes } from '@corral/protocol';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { loadSettings } from '../../../packages/server/src/embedded.ts';
-import { CorralServer } from '../../../packages/server/src/lifecycle/server.ts';
+import { CorralServer } from '../../../packages/server/src/server.ts';
 import { Ensemble } from '../../harness/ensemble.ts';
 import { shippedTimeouts } from '../../harness/server.ts';
 import type { Server } from '../../harness/server.ts';

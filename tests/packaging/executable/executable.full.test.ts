@@ -68,7 +68,7 @@ test('simulates the same run as the sources', async () => {
 
 test('reads key stores in JKS and PKCS12', async () => {
   for (const name of ['rsa.jks', 'rsa.p12']) {
-    const args = ['certs', 'inspect', asset('packages/server/test-data/stores', name), '--password-env', 'PASSWORD'];
+    const args = ['certs', 'inspect', asset('packages/security/test-data/stores', name), '--password-env', 'PASSWORD'];
     expect(await run(file, args, { cwd: dir, env: { ...env, PASSWORD: 'changeit' } })).toMatch(/CN=/);
   }
 });

@@ -2,8 +2,8 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAuthority, issue, keyStoreOf } from '@corral/server/authority';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { createAuthority, issue, keyStoreOf } from '@corral/authority';
 import { Kdc } from '../../harness/kdc.ts';
 import { run } from '../../harness/process.ts';
 import { isLong } from '../../harness/tier.ts';

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAuthority, issue } from '@corral/server/authority';
+import { createAuthority, issue } from '@corral/authority';
 import { aptInstall } from '../../harness/install.ts';
 import { run } from '../../harness/process.ts';
 import { startUntil } from '../background.ts';

@@ -1,7 +1,7 @@
 // Finds admin ports in a simulated network, where a silent port uses up each timeout on a simulated clock.
 
 import { formatHostPort } from '@corral/protocol';
-import type * as Cluster from '@corral/server/cluster';
+import type * as AdminClient from '@corral/admin-client';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { AdminPorts } from './admin-ports.ts';
 import type { Vote } from './votes.ts';
@@ -18,8 +18,8 @@ const network = vi.hoisted(() => ({
   others: {} as Record<string, object>,
 }));
 
-vi.mock('@corral/server/cluster', async (original) => {
-  const real = await original<typeof Cluster>();
+vi.mock('@corral/admin-client', async (original) => {
+  const real = await original<typeof AdminClient>();
   const member = { server_id: 1, start_id: 'a', has_data: true, client_ports: [2181] };
   const vote = (): object => ({ ...member, admin_port: network.adminPort });
   async function reach(at: string, ms: number): Promise<void> {
@@ -32,7 +32,7 @@ vi.mock('@corral/server/cluster', async (original) => {
     throw new DOMException('', 'TimeoutError');
   }
   const waiting = { ms: 0 };
-  const fake: Cluster.Fetch = async (url, { headers }) => {
+  const fake: AdminClient.Fetch = async (url, { headers }) => {
     await reach(new URL(url).host, waiting.ms);
     network.logins.push(`${new URL(url).host} ${new Headers(headers).get('authorization')}`);
     return Response.json(url.endsWith('/vote') ? { ...vote(), ...network.others[new URL(url).host] } : {});

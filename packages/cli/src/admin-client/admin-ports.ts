@@ -3,11 +3,11 @@
 // An instance remembers what it has learned, so that a silent member costs a command one timeout. A command that waits
 // or keeps running calls `retry` before each round, or makes a new instance.
 
+import { askAdmin, askByWord } from '@corral/admin-client';
+import type { AdminPort, AdminResult, Fetch, Port, ServerFacts } from '@corral/admin-client';
 import { apiBase } from '@corral/api';
 import { formatHostPort } from '@corral/protocol';
 import type { AdminCommandName } from '@corral/protocol';
-import { askAdmin, askByWord } from '@corral/server/cluster';
-import type { AdminPort, AdminResult, Fetch, Port, ServerFacts } from '@corral/server/cluster';
 import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
 import type { Target } from '../connection/target.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
@@ -15,8 +15,16 @@ import { Courier } from './courier.ts';
 import type { Destination } from './courier.ts';
 import { AdminError, isDenied } from './failures.ts';
 import type { Failure, Result } from './failures.ts';
-import { anonymous, checkHeader, headersFor, identityOf, isPrivate, isSafeFor } from './passwords.ts';
-import { saslLoginOf, withoutTls } from './passwords.ts';
+import {
+  anonymous,
+  checkHeader,
+  headersFor,
+  identityOf,
+  isPrivate,
+  isSafeFor,
+  saslLoginOf,
+  withoutTls,
+} from './passwords.ts';
 import type { Login } from './passwords.ts';
 import {
   askOwner,

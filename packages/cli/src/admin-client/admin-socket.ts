@@ -4,9 +4,9 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { isAbsolute } from 'node:path';
-import { adminSocketNames, fetchOver, readAnswer, sendCommand } from '@corral/server/cluster';
-import type { AdminPort, Answer, Fetch } from '@corral/server/cluster';
-import { openSocketDir } from '@corral/server/platform';
+import { adminSocketNames, fetchOver, readAnswer, sendCommand } from '@corral/admin-client';
+import type { AdminPort, Answer, Fetch } from '@corral/admin-client';
+import { openSocketDir } from '@corral/platform';
 import { isThisMachine } from './silence.ts';
 
 function connectTo(directory: string, name: string): Socket {

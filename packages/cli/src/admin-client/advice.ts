@@ -1,7 +1,7 @@
 // What to do after admin ports have failed. That depends on each server's settings, so its client port is asked.
 
+import type { Port } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
-import type { Port } from '@corral/server/cluster';
 import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import { AdminError, isClosed } from './failures.ts';

@@ -1,8 +1,8 @@
 // Picks the admin port for a step that needs only one. A server that answers overtakes those that are silent.
 
+import { fourLetterWord } from '@corral/admin-client';
+import type { Port } from '@corral/admin-client';
 import { Turns, formatHostPort } from '@corral/protocol';
-import { fourLetterWord } from '@corral/server/cluster';
-import type { Port } from '@corral/server/cluster';
 import { serversOf } from '../connection/servers.ts';
 import type { Admin, AdminPorts } from './admin-ports.ts';
 

@@ -1,8 +1,8 @@
 // Parses the response to the four-letter word `cons` or the AdminServer command `connections`.
 
+import { hexOf, objectsIn, textOf } from '@corral/admin-client';
+import type { Answer } from '@corral/admin-client';
 import type { AdminConnection } from '@corral/protocol';
-import { hexOf, objectsIn, textOf } from '@corral/server/cluster';
-import type { Answer } from '@corral/server/cluster';
 import type { WordAnswer } from './four-letter.ts';
 
 export interface Connection {

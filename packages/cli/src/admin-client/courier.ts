@@ -1,11 +1,11 @@
 // Delivers a request to an AdminServer: through its admin socket if that admits this user, and with a password only
 // where that is safe. Every request with a login passes through here.
 
+import { fetchWith } from '@corral/admin-client';
+import type { Fetch } from '@corral/admin-client';
 import { apiBase } from '@corral/api';
+import { isUnbound } from '@corral/platform';
 import { formatHostPort } from '@corral/protocol';
-import { fetchWith } from '@corral/server/cluster';
-import type { Fetch } from '@corral/server/cluster';
-import { isUnbound } from '@corral/server/platform';
 import type { Target } from '../connection/target.ts';
 import { socketOf } from './admin-socket.ts';
 import { ownershipOf } from './ownership.ts';

@@ -1,8 +1,8 @@
 // Starts the admin commands that respond with bytes: snapshots and transaction logs.
 
+import { readAnswer, sendCommand, unanswered } from '@corral/admin-client';
 import { systemClock } from '@corral/client';
 import { formatHostPort } from '@corral/protocol';
-import { readAnswer, sendCommand, unanswered } from '@corral/server/cluster';
 import type { Admin, AdminPorts } from './admin-ports.ts';
 import type { Result } from './failures.ts';
 

@@ -1,7 +1,7 @@
 // Failed requests to admin ports, as data and as text.
 
-import { refusalIn, textOf } from '@corral/server/cluster';
-import type { AdminResult } from '@corral/server/cluster';
+import { refusalIn, textOf } from '@corral/admin-client';
+import type { AdminResult } from '@corral/admin-client';
 
 export interface Failure extends Pick<AdminResult, 'listener'> {
   readonly at: string;

@@ -1,8 +1,8 @@
 // Sends a four-letter word to every server of --server, or the equivalent command to their AdminServers.
 
-import { fourLetterWord, isHiddenName, reasonOf, refusalIn, whyNotServing } from '@corral/server/cluster';
+import { fourLetterWord, isHiddenName, reasonOf, refusalIn, whyNotServing } from '@corral/admin-client';
+import type { AdminResult, Answer, Port } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
-import type { AdminResult, Answer, Port } from '@corral/server/cluster';
 import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
 import type { Context } from '../lib/context.ts';
 import { CodedError } from '../lib/exit-codes.ts';

@@ -1,9 +1,9 @@
 // Queries the server on this machine, at the address in its configuration.
 
+import { fourLetterWord } from '@corral/admin-client';
+import type { Config } from '@corral/config';
 import { tlsRefusalIn } from '@corral/protocol';
-import { ownCredentials } from '@corral/server';
-import type { Config } from '@corral/server';
-import { fourLetterWord } from '@corral/server/cluster';
+import { ownCredentials } from '@corral/security';
 
 const hostOf = (address: string | undefined): string =>
   address === undefined || address === '0.0.0.0' || address === '::' ? 'localhost' : address;

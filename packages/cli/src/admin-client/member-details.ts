@@ -1,10 +1,10 @@
 // Fetches a member's settings, connections and metrics. Each may be missing, because ZooKeeper can disable both
 // four-letter words and the AdminServer.
 
-import { reviewProperties, reviewSetting } from '@corral/server';
-import type { ReviewedSetting } from '@corral/server';
-import { fourLetterWord, refusalIn, textOf } from '@corral/server/cluster';
-import type { Answer, Port } from '@corral/server/cluster';
+import { fourLetterWord, refusalIn, textOf } from '@corral/admin-client';
+import type { Answer, Port } from '@corral/admin-client';
+import { reviewProperties, reviewSetting } from '@corral/doctor';
+import type { ReviewedSetting } from '@corral/doctor';
 import { formatHostPort } from '@corral/protocol';
 import type { Admin, AdminPorts } from './admin-ports.ts';
 import { connectionsOf } from './connections.ts';

@@ -2,9 +2,9 @@
 // AdminServer or relay to one, so the evidence comes through the client port wherever the server can give it.
 
 import { isIPv4 } from 'node:net';
+import { askCommand } from '@corral/admin-client';
+import type { AdminPort, Answer, Port } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
-import { askCommand } from '@corral/server/cluster';
-import type { AdminPort, Answer, Port } from '@corral/server/cluster';
 import { askVote, isOwner, ownerIn } from './reported-admin.ts';
 import { addressesOf } from './silence.ts';
 

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type * as Cluster from '@corral/server/cluster';
+import type * as AdminClient from '@corral/admin-client';
 import { afterAll, expect, test, vi } from 'vitest';
 import type * as Connection from '../connection/servers.ts';
 import type { Context } from '../lib/context.ts';
@@ -23,10 +23,10 @@ interface Server {
 
 const network = vi.hoisted(() => ({ server: {} as Server, received: new Set<string>() }));
 
-vi.mock('@corral/server/cluster', async (original) => {
-  const real = await original<typeof Cluster>();
+vi.mock('@corral/admin-client', async (original) => {
+  const real = await original<typeof AdminClient>();
   const vote = (): object => ({ client_ports: [2181], ...network.server.vote });
-  const fake: Cluster.Fetch = (url, { headers }) => {
+  const fake: AdminClient.Fetch = (url, { headers }) => {
     const { origin, pathname } = new URL(url);
     if (origin === network.server.closed) return Promise.reject(new Error('connection refused'));
     const code = network.server.handshake;

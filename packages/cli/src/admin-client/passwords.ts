@@ -1,9 +1,9 @@
 // Decides which login a request carries, and which connections are private enough for a password. The Authorization
 // header holds it in clear, and the client connection may not. passwords.test.ts has the resulting table.
 
+import type { Port } from '@corral/admin-client';
+import { isLoopbackAddress } from '@corral/platform';
 import { trim } from '@corral/protocol';
-import { isLoopbackAddress } from '@corral/server/cluster';
-import type { Port } from '@corral/server/cluster';
 import { serversOf } from '../connection/servers.ts';
 import type { Target } from '../connection/target.ts';
 import { UsageError } from '../lib/exit-codes.ts';

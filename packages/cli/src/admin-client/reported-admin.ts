@@ -1,8 +1,8 @@
 // Finds out which AdminServer belongs to a client port. No request here carries a login.
 
+import { askCommand, fourLetterWord, isCorral, readAnswer, reasonOf, refusalIn, textOf } from '@corral/admin-client';
+import type { AdminResult, Answer, Port } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
-import { askCommand, fourLetterWord, isCorral, readAnswer, reasonOf, refusalIn, textOf } from '@corral/server/cluster';
-import type { AdminResult, Answer, Port } from '@corral/server/cluster';
 import { UsageError } from '../lib/exit-codes.ts';
 import { isDenied } from './failures.ts';
 import { isSilence } from './silence.ts';

@@ -1,7 +1,7 @@
 // The addresses that --admin and the ensemble's configuration name.
 
+import type { Port } from '@corral/admin-client';
 import { parseEnsembleConfig } from '@corral/protocol';
-import type { Port } from '@corral/server/cluster';
 import { serversOf, withSession } from '../connection/servers.ts';
 import type { Servers } from '../connection/servers.ts';
 import type { Target } from '../connection/target.ts';

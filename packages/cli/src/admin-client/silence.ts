@@ -2,9 +2,9 @@
 
 import { lookup } from 'node:dns/promises';
 import { networkInterfaces } from 'node:os';
+import { fourLetterWord } from '@corral/admin-client';
+import type { Port } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
-import { fourLetterWord } from '@corral/server/cluster';
-import type { Port } from '@corral/server/cluster';
 
 /** A machine that is off causes EHOSTUNREACH in its own network, but only after seconds too. */
 const slowFailures = ['ETIMEDOUT', 'EHOSTUNREACH', 'UND_ERR_CONNECT_TIMEOUT'];

@@ -1,7 +1,7 @@
 // Reads whether a member may vote and why it is in no quorum.
 
-import { fourLetterWord, objectsIn, readAnswer, reasonOf, refusalIn, textOf } from '@corral/server/cluster';
-import type { AdminResult, Answer, Port } from '@corral/server/cluster';
+import { fourLetterWord, objectsIn, readAnswer, reasonOf, refusalIn, textOf } from '@corral/admin-client';
+import type { AdminResult, Answer, Port } from '@corral/admin-client';
 import { EnsembleConfigError, formatHostPort, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import { failureOf } from './failures.ts';

@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import { editDistance } from '@corral/server/text';
+import { editDistance } from '@corral/platform';
 import { isRecord, parseJson } from '@corral/protocol';
 import { makeDirectories, writePrivately } from '../lib/atomic-file.ts';
 import type { Context } from '../lib/context.ts';

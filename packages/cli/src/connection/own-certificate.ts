@@ -1,6 +1,6 @@
 // Tells the user that the certificate of a saved context is about to expire, whatever server it connects to.
 
-import { warningDays } from '@corral/server';
+import { warningDays } from '@corral/security';
 import type { Context } from '../lib/context.ts';
 import { warn } from '../lib/user-input.ts';
 import type { Target } from './target.ts';

@@ -1,8 +1,8 @@
 // The individual endpoints of --server, for commands that query each one.
 
+import type { Port } from '@corral/admin-client';
 import { parseAddress } from '@corral/client';
 import type { Address, Client, Endpoint } from '@corral/client';
-import type { Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
 import type { Target } from './target.ts';
 import { withClient } from './with-client.ts';

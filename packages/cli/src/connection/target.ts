@@ -157,7 +157,7 @@ export async function savedTls({ tls }: SavedContext, context: Context): Promise
 }
 
 async function javaTls(file: string, context: Context): Promise<ClientOptions['tls']> {
-  const { javaClientTls } = await import('@corral/server');
+  const { javaClientTls } = await import('@corral/security');
   const text = decodeFile(file, await context.readFile(file), 'latin1');
   const tls = located(file, () => javaClientTls(text));
   if (tls === undefined) throw new UsageError(`${file}: expected zookeeper.client.secure=true`);

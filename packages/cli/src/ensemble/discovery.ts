@@ -1,11 +1,12 @@
 // Discovers an ensemble: queries the servers of --server, reads /zookeeper/config from one, then queries the other
 // members.
 
+import type { Ask, Port, ServerFacts } from '@corral/admin-client';
 import type { Endpoint } from '@corral/client';
+import { addressesOf, clientEndpoint } from '@corral/doctor';
+import type { Seen } from '@corral/doctor';
 import { formatHostPort, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
-import { addressesOf, clientEndpoint } from '@corral/server/cluster';
-import type { Ask, Port, Seen, ServerFacts } from '@corral/server/cluster';
 
 export interface Collected {
   readonly seen: readonly Seen[];

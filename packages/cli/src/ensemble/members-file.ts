@@ -1,6 +1,6 @@
 // A dynamic configuration file, as `cluster reconfig --members` and the shell's `reconfig -file` read it.
 
-import { PropertySyntaxError, parseProperties } from '@corral/server/cluster';
+import { PropertySyntaxError, parseProperties } from '@corral/config';
 import { UsageError } from '../lib/exit-codes.ts';
 import { decodeFile } from '../lib/user-input.ts';
 

@@ -1,9 +1,9 @@
 // Findings for servers that are running but not in a quorum. Each server reports its own reason and repair.
 
+import { commandInRepair } from '@corral/admin-client';
 import { parseAddress } from '@corral/client';
+import type { ClusterStatus, Finding } from '@corral/doctor';
 import { formatHostPort } from '@corral/protocol';
-import { commandInRepair } from '@corral/server/cluster';
-import type { ClusterStatus, Finding } from '@corral/server/cluster';
 import { AdminPorts } from '../admin-client/admin-ports.ts';
 import { adminAddresses } from '../admin-client/servers.ts';
 import { commandText, connectionFlags, flagsForServers, loginReminder, withFlags } from '../connection/advice.ts';

@@ -1,7 +1,8 @@
 // Collects the status of all members. `clusterStatus` of the server package computes lag and quorum from it.
 
-import { askMember, clusterStatus, fourLetterWord } from '@corral/server/cluster';
-import type { ClusterStatus } from '@corral/server/cluster';
+import { askMember, fourLetterWord } from '@corral/admin-client';
+import { clusterStatus } from '@corral/doctor';
+import type { ClusterStatus } from '@corral/doctor';
 import { AdminPorts } from '../admin-client/admin-ports.ts';
 import type { Context } from '../lib/context.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { JavaOption } from '@corral/server';
+import type { JavaOption } from '@corral/config';
 import type { ProcessState } from '../lib/context.ts';
 import { debianFilesIn, locate, physical, settingsIn, startFilesIn } from './files.ts';
 import { readInstallation, withOptions } from './installation.ts';

@@ -1,7 +1,7 @@
 // The settings that a ZooKeeper installation passes to Java, for zkServer, zkCli, doctor and init --from.
 
-import type { JavaOption, JavaOptions } from '@corral/server';
-import { isGarbled, notUtf8 } from '@corral/server/text';
+import type { JavaOption, JavaOptions } from '@corral/config';
+import { isGarbled, notUtf8 } from '@corral/platform';
 import type { Env } from '../lib/context.ts';
 import type { ShellState } from './bash.ts';
 import { codeOf, textOf, locate } from './files.ts';
@@ -118,7 +118,7 @@ async function mayHideSetting(option: string): Promise<boolean> {
   if (key === undefined) return true;
   // A JAAS file can refer to any other property.
   if (!key.startsWith('zookeeper.')) return !/^(log4j|logback|java\.rmi|java\.io|com\.sun\.management)/.test(key);
-  return (await import('@corral/server')).reviewSetting('property', key, '').level !== 'note';
+  return (await import('@corral/doctor')).reviewSetting('property', key, '').level !== 'note';
 }
 
 /** The environment in which `loadConfig` finds these options, also in a background server. */

@@ -1,7 +1,7 @@
 // Assembles a JVM's options as Java does: from its command line, its own variables and argument files.
 
+import type { JavaOption } from '@corral/config';
 import { splitWords, whiteSpace } from '@corral/protocol';
-import type { JavaOption } from '@corral/server';
 import type { ProcessState } from '../lib/context.ts';
 import { textOf, locate } from './files.ts';
 

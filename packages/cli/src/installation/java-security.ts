@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
-import type { JavaOption, JavaOptions } from '@corral/server';
+import type { JavaOption, JavaOptions } from '@corral/config';
 import type { ProcessState } from '../lib/context.ts';
 import { physical, textOf, locate } from './files.ts';
 import { propertiesOf } from './java-options.ts';

@@ -1,8 +1,8 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loadConfig } from '@corral/server';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { loadConfig } from '@corral/config';
 import { plainServerEnv } from './plain-server.ts';
 
 vi.mock('node:fs', async (original) => ({ ...(await original<typeof fs>()) }));

@@ -1,6 +1,6 @@
 // Checks a configuration, its key stores and its logins without starting a server.
 
-import { lookUpOwnHost, reviewConfig, reviewKerberos } from '@corral/server';
+import { lookUpOwnHost, reviewConfig, reviewKerberos } from '@corral/doctor';
 
 export type Findings = ReturnType<typeof reviewConfig>;
 

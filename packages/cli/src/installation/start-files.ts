@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isWindows } from '@corral/server/platform';
+import { isWindows } from '@corral/platform';
 import type { ProcessState } from '../lib/context.ts';
 import type { ShellState } from './bash.ts';
 import { codeOf, debianFilesIn, defaultConfDir, physical, startFilesIn, textOf, zkEnvOf, locate } from './files.ts';

@@ -2,7 +2,7 @@
 
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { JavaOption } from '@corral/server';
+import type { JavaOption } from '@corral/config';
 import type { Env } from '../lib/context.ts';
 import { codeOf, debianFilesIn, physical, startFilesIn } from './files.ts';
 

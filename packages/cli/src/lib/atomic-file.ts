@@ -8,7 +8,7 @@ import { copyFile, link, mkdir, open, realpath, rm, stat, writeFile } from 'node
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { isWindows, renameFile, syncDirectory, syncFlags } from '@corral/server/platform';
+import { isWindows, renameFile, syncDirectory, syncFlags } from '@corral/platform';
 import { hasCode } from './exit-codes.ts';
 
 type Content = string | Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findCommand, invocationOf, isWindows, killTree, shellInvocation } from '@corral/server/platform';
-import type { Invocation } from '@corral/server/platform';
+import { findCommand, invocationOf, isWindows, killTree, shellInvocation } from '@corral/platform';
+import type { Invocation } from '@corral/platform';
 import { UsageError } from './exit-codes.ts';
 import { graceMs, spawnGuarded } from './child-guard.ts';
 

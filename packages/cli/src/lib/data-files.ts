@@ -1,8 +1,8 @@
 // Helpers for the commands that read data directories without a server.
 
 import { existsSync, readdirSync } from 'node:fs';
-import type { DataDirectories, Diagnosis } from '@corral/server';
-import { readZxid } from '@corral/server/moment';
+import type { DataDirectories, Diagnosis } from '@corral/doctor';
+import { readZxid } from '@corral/history';
 import { UsageError } from './exit-codes.ts';
 
 /** Throws UsageError for a missing directory, so that a typo is not mistaken for empty data. */

@@ -1,1 +1,1 @@
-export { shellQuote } from '@corral/server/text';
+export { shellQuote } from '@corral/platform';

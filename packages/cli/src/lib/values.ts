@@ -1,8 +1,8 @@
 // Parsers for command-line values.
 
 import { constants } from 'node:buffer';
-import { durationMs, readMoment, readTime } from '@corral/server/moment';
-import type { Moment } from '@corral/server/moment';
+import { durationMs, readMoment, readTime } from '@corral/history';
+import type { Moment } from '@corral/history';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { hex } from './output.ts';

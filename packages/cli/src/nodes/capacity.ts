@@ -1,7 +1,7 @@
 // Export, import, diff, sync and cp hold a tree in memory. A tree that cannot fit is refused before it is read.
 
 import { constants } from 'node:buffer';
-import { hardMemoryLimit, heapLimit } from '@corral/server/platform';
+import { hardMemoryLimit, heapLimit } from '@corral/platform';
 import { UsageError, advising } from '../lib/exit-codes.ts';
 
 const heapBytes = heapLimit();

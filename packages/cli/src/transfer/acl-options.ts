@@ -1,7 +1,7 @@
 // The options that decide who may read the copies, for cp, mv, import and sync.
 
-import type { Target } from '@corral/server/history';
 import type { Command } from 'commander';
+import type { Target } from '@corral/history';
 
 export interface AclFlags {
   /** True with --acl, and false with --no-acl. */

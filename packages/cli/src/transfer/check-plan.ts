@@ -1,7 +1,7 @@
 // Runs the writer's check for a command, and prints its warnings and the cost of the plan.
 
-import { checkDeletes, checkDryRun, checkPlan as check, warningText } from '@corral/server/history';
-import type { Checked, CounterOptions, Plan } from '@corral/server/history';
+import { checkDeletes, checkDryRun, checkPlan as check, warningText } from '@corral/history';
+import type { Checked, CounterOptions, Plan } from '@corral/history';
 import type { Task } from '../connection/with-client.ts';
 import type { Context } from '../lib/context.ts';
 import { warn } from '../lib/user-input.ts';

@@ -1,15 +1,8 @@
 // The goals of import, sync, cp and mv, for the writer of subtrees.
 
+import { OtherReadersError, goalOfCopy, hasProtectedValue, planOf, readLive, sparingRoot } from '@corral/history';
+import type { CopyOptions, Goal, LiveNodes, Plan, Step } from '@corral/history';
 import { parentPath } from '@corral/protocol';
-import {
-  OtherReadersError,
-  goalOfCopy,
-  hasProtectedValue,
-  planOf,
-  readLive,
-  sparingRoot,
-} from '@corral/server/history';
-import type { CopyOptions, Goal, LiveNodes, Plan, Step } from '@corral/server/history';
 import type { Task } from '../connection/with-client.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { writable } from '../nodes/masked-acl.ts';

@@ -2,10 +2,10 @@
 
 import { ZkError, inWindows } from '@corral/client';
 import type { Acl, Client } from '@corral/client';
+import { unreadable } from '@corral/history';
+import type { ErrorCode, LiveTree, NodeState } from '@corral/history';
 import { errorCodes, isOpenAcl, openAcl, systemPaths } from '@corral/protocol';
 import type { OpName, Stat } from '@corral/protocol';
-import { unreadable } from '@corral/server/history';
-import type { ErrorCode, LiveTree, NodeState } from '@corral/server/history';
 import type { Task } from '../connection/with-client.ts';
 import { hasCode } from '../lib/exit-codes.ts';
 import { checkNodeCount } from '../nodes/capacity.ts';

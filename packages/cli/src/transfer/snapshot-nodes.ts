@@ -3,9 +3,10 @@
 
 import { AccessRules, accessPath } from '@corral/core';
 import type { SnapshotNode } from '@corral/core';
+import { inspectSnapshot } from '@corral/doctor';
 import { decodeText, perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
-import { NodeFiles, inspectSnapshot } from '@corral/server';
+import { NodeFiles } from '@corral/storage';
 import { isSystemPath } from '../nodes/subtree.ts';
 import type { Copied, CopiedNode } from '../nodes/subtree.ts';
 import { UsageError } from '../lib/exit-codes.ts';

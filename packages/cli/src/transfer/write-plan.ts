@@ -1,7 +1,7 @@
 // Runs the writer of subtrees for a command, with progress, warnings and exit codes.
 
-import { HistoryError, applyPlan, collisionText, isRestore, listText } from '@corral/server/history';
-import type { Checked, Outcome } from '@corral/server/history';
+import { HistoryError, applyPlan, collisionText, isRestore, listText } from '@corral/history';
+import type { Checked, Outcome } from '@corral/history';
 import type { Task } from '../connection/with-client.ts';
 import type { Context } from '../lib/context.ts';
 import { CodedError } from '../lib/exit-codes.ts';

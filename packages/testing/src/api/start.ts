@@ -3,9 +3,9 @@
 import { mkdirSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { HeldPorts } from '@corral/server';
-import { coreOptions } from '@corral/server/embedded';
-import type { FlatSettings } from '@corral/server/embedded';
+import type { FlatSettings } from '@corral/config';
+import { coreOptions } from '@corral/member';
+import type { HeldPorts } from '@corral/member';
 import { TcpPort } from '../network/tcp-port.ts';
 import type { PlatformWithPorts } from '../servers/platform.ts';
 import { World } from '../servers/world.ts';
@@ -99,10 +99,10 @@ interface SecurityOptions {
 /** Creates the certificate for `tls` and the password file for `users`, and returns options that enable them. */
 async function secured<Options extends SecurityOptions>(world: World, options: Options): Promise<Options> {
   const { tls, users, tcp = tls !== undefined, config } = options;
-  if (tls === 'self-signed') world.tls = await (await import('@corral/server/authority')).localCredentials();
+  if (tls === 'self-signed') world.tls = await (await import('@corral/authority')).localCredentials();
   else if (tls !== undefined) throw new TypeError("tls must be 'self-signed' or undefined");
   if (users === undefined) return { ...options, tcp };
-  const { usersFileLine } = await import('@corral/server');
+  const { usersFileLine } = await import('@corral/security');
   const { dir, remove } = dataDirectoryOf({ storage: 'tmp' })!;
   const file = join(dir, 'users');
   world.cleanUps.push(remove);

@@ -1,8 +1,8 @@
 // An ensemble in this process. Its members talk over a simulated network, or over sockets.
 
 import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
+import type { FlatSettings } from '@corral/config';
 import type { Engine } from '@corral/core';
-import type { FlatSettings } from '@corral/server/embedded';
 import type { CoreOptions } from '../machine/machine.ts';
 import { PeerNetwork, hostOf } from '../network/peer-network.ts';
 import { MemoryServer } from '../servers/memory-server.ts';

@@ -1,8 +1,8 @@
 // A standalone server in this process.
 
 import type { Client } from '@corral/client';
+import type { FlatSettings } from '@corral/config';
 import type { Engine } from '@corral/core';
-import type { FlatSettings } from '@corral/server/embedded';
 import { MemoryServer } from '../servers/memory-server.ts';
 import type { TestedServer, World } from '../servers/world.ts';
 import type { VirtualClock } from '../time/time.ts';

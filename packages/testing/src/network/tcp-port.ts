@@ -2,7 +2,7 @@
 
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
-import type { Credentials } from '@corral/server/authority';
+import type { Credentials } from '@corral/authority';
 import type { Acceptor } from './acceptor.ts';
 
 export class TcpPort {

@@ -1,9 +1,9 @@
 // Base class of the in-memory and on-disk test servers: client connections, the optional TCP port, and the current
 // role.
 
+import type { Credentials } from '@corral/authority';
 import type { Engine } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
-import type { Credentials } from '@corral/server/authority';
 import type { Acceptor } from '../network/acceptor.ts';
 import type { PlatformWithPorts, Port } from './platform.ts';
 import type { ServerRole } from './world.ts';

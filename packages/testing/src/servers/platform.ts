@@ -1,7 +1,7 @@
 // Platform services for in-memory servers. api/start.ts implements them for Node; a web page supplies its own.
 
-import type { Credentials } from '@corral/server/authority';
-import type { FlatSettings } from '@corral/server/embedded';
+import type { Credentials } from '@corral/authority';
+import type { FlatSettings } from '@corral/config';
 import type { CoreOptions } from '../machine/machine.ts';
 import type { Acceptor } from '../network/acceptor.ts';
 

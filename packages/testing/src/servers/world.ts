@@ -1,9 +1,9 @@
 // State that all servers of one test share: time, faults, clients and listeners.
 
+import type { Credentials } from '@corral/authority';
 import { connect, createClient } from '@corral/client';
 import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
 import type { Engine } from '@corral/core';
-import type { Credentials } from '@corral/server/authority';
 import { Faults } from '../faults/faults.ts';
 import type { FaultInjector } from '../faults/faults.ts';
 import type { FrameFacts, FrameOp } from '../faults/frames.ts';

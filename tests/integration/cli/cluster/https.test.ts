@@ -1,7 +1,7 @@
 import { createServer } from 'node:https';
-import { localCredentials } from '@corral/server/authority';
 import { expect, it } from 'vitest';
-import { fetchWith } from '@corral/server/cluster';
+import { fetchWith } from '@corral/admin-client';
+import { localCredentials } from '@corral/authority';
 import { listening } from '../../../harness/scoped.ts';
 
 it('sends the body of a request by HTTPS, too', async () => {

@@ -2,8 +2,9 @@
 
 import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { askServer, clusterStatus, readAdmin, readSrvr } from '@corral/server/cluster';
-import type { ServerFacts } from '@corral/server/cluster';
+import { askServer, readAdmin, readSrvr } from '@corral/admin-client';
+import type { ServerFacts } from '@corral/admin-client';
+import { clusterStatus } from '@corral/doctor';
 import { collect } from '../../../../packages/cli/src/ensemble/discovery.ts';
 import { statusText } from '../../../../packages/cli/src/commands/cluster/status-text.ts';
 import { listenOnPort } from '../../../harness/scoped.ts';

@@ -5,7 +5,7 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, renameSync, rmSync } from
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
-import { asUser } from '@corral/server/platform';
+import { asUser } from '@corral/platform';
 import { expect, onTestFinished, test } from 'vitest';
 import { adminSocketIn } from '../../../harness/admin-socket.ts';
 import { listenOnPort, tempDir } from '../../../harness/scoped.ts';

@@ -3,9 +3,9 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
+import { localCredentials } from '@corral/authority';
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
-import { localCredentials } from '@corral/server/authority';
 import { expect, it } from 'vitest';
 import { listening, tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';

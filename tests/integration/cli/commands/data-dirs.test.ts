@@ -9,7 +9,7 @@ import { tempDir } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
-const golden = fileURLToPath(new URL('../../../../packages/server/test-data/golden', import.meta.url));
+const golden = fileURLToPath(new URL('../../../../packages/storage/test-data/golden', import.meta.url));
 const healthy = path.join(golden, 'apache-3.8.0-standalone');
 let directory: string;
 let data: string;

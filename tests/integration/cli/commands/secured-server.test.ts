@@ -1,8 +1,8 @@
 // Commands work with every security setting of a server, and offline commands ignore the context.
 
 import { join } from 'node:path';
-import { fourLetterWord } from '@corral/server/cluster';
 import { expect, it } from 'vitest';
+import { fourLetterWord } from '@corral/admin-client';
 import * as f from '../../server/security/fixtures.ts';
 import { runLine } from '../corral.ts';
 

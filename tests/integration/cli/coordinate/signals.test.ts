@@ -244,7 +244,7 @@ it('edit keeps the draft of a terminated editor, and does not write it', async (
 it.each(['SIGHUP', 'SIGTERM'] as const)('snapshot restore finishes its upload after %s', async (signal) => {
   const admin = createServer();
   const port = await listenOnPort(admin);
-  const file = asset('packages/server/test-data/golden/apache-3.8.0-standalone/version-2/snapshot.0');
+  const file = asset('packages/storage/test-data/golden/apache-3.8.0-standalone/version-2/snapshot.0');
   const running = start(['snapshot', 'restore', file, '-y', '--admin', `127.0.0.1:${port}`]);
   admin.on('request', (request, response) => {
     if (request.method === 'POST') running.process.kill(signal);

@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, trunc
 import { createServer } from 'node:http';
 import { basename, dirname, join } from 'node:path';
 import { logFilesIn, snapshotsIn } from '@corral/core';
+import { cachesOf } from '@corral/member';
 import { formatZxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
-import { cachesOf } from '../../../../packages/server/src/status/committed-log.ts';
 import { fetchAsOwner } from '../../../harness/admin-socket.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { listening } from '../../../harness/scoped.ts';

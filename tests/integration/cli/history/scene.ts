@@ -1,8 +1,8 @@
 // A server with a client, and the CLI pointed at it.
 
 import { connect } from '@corral/client';
+import type { FlatSettings } from '@corral/config';
 import { formatZxid } from '@corral/protocol';
-import type { FlatSettings } from '@corral/server';
 import { expect, onTestFinished, vi } from 'vitest';
 import { tempDir } from '../../../harness/fixtures.ts';
 import { apiServer } from '../../server/api/http.ts';

@@ -4,7 +4,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { connect, digestMd5 } from '@corral/client';
-import { loadConfig, startServer } from '@corral/server';
+import { loadConfig } from '@corral/config';
+import { startServer } from '@corral/server';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corral as command } from '../../../harness/places.ts';
 import { run } from '../../../harness/process.ts';

@@ -1,8 +1,8 @@
 // The checks of `corral migrate` on synthetic ensembles. tests/packaging/migrate migrates real ones.
 
 import { createServer } from 'node:http';
-import { reviewLines, reviewProperties } from '@corral/server';
 import { describe, expect, it } from 'vitest';
+import { reviewLines, reviewProperties } from '@corral/doctor';
 import { connectionsOf } from '../../../../packages/cli/src/admin-client/connections.ts';
 import { listenOnPort } from '../../../harness/scoped.ts';
 import { corralBesideServer } from '../corral.ts';

@@ -3,8 +3,8 @@
 import * as fs from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { asUser } from '@corral/platform';
 import { startServer } from '@corral/server';
-import { asUser } from '@corral/server/platform';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { asset } from '../../../harness/places.ts';
 import { freePorts } from '../../../harness/ports.ts';
@@ -19,7 +19,7 @@ type Settings = Record<string, string | number>;
 let settings: Settings;
 let ports: number[];
 beforeEach(async () => {
-  fs.cpSync(asset('packages/server/test-data/golden/apache-3.9.5-standalone'), join(cwd, 'kept'), { recursive: true });
+  fs.cpSync(asset('packages/storage/test-data/golden/apache-3.9.5-standalone'), join(cwd, 'kept'), { recursive: true });
   ports = await freePorts(3);
   const address = { clientPortAddress: '127.0.0.1', clientPort: ports[0] };
   settings = { dataDir: join(cwd, 'kept'), ...address, 'admin.enableServer': 'false' };

@@ -1,7 +1,7 @@
 // The limits of the writer under a leader that advances counters one number at a time.
 
-import type { LiveTree } from '@corral/server/history';
 import { expect, it } from 'vitest';
+import type { LiveTree } from '@corral/history';
 import { corralBesideServer } from '../corral.ts';
 import { item, scene, withoutGuards, world } from './suite.ts';
 

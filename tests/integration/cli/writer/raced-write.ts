@@ -1,6 +1,6 @@
 import type { Client } from '@corral/client';
-import { applyPlan, planOf, readLive } from '@corral/server/history';
-import type { Goal, LiveTree } from '@corral/server/history';
+import { applyPlan, planOf, readLive } from '@corral/history';
+import type { Goal, LiveTree } from '@corral/history';
 import { copyGoal } from '../../../../packages/cli/src/transfer/copy.ts';
 import { liveTree } from '../../../../packages/cli/src/transfer/live-tree.ts';
 

@@ -3,8 +3,8 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { connect } from '@corral/client';
 import type { Acl, Client } from '@corral/client';
-import { applyPlan, checkPlan, planOf, readLive } from '@corral/server/history';
-import type { Checked, CounterOptions, Goal, LiveTree, Outcome, Target } from '@corral/server/history';
+import { applyPlan, checkPlan, planOf, readLive } from '@corral/history';
+import type { Checked, CounterOptions, Goal, LiveTree, Outcome, Target } from '@corral/history';
 import { expect, it, onTestFinished } from 'vitest';
 import { ifAllowed, ifExists } from '../../../../packages/cli/src/nodes/walk.ts';
 import { copyGoal } from '../../../../packages/cli/src/transfer/copy.ts';

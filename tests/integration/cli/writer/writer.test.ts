@@ -1,5 +1,5 @@
-import type { LiveTree } from '@corral/server/history';
 import { describe, expect, it } from 'vitest';
+import type { LiveTree } from '@corral/history';
 import { apiServer } from '../../server/api/http.ts';
 import { corralBesideServer } from '../corral.ts';
 import { aclTests, concurrencyTests, counterTests, item, replacing, scene, withoutGuards } from './suite.ts';

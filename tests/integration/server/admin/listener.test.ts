@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
-import { startAdminServer, startMetricsServer } from '../../../../packages/server/src/http/admin/admin-server.ts';
+import { startAdminServer, startMetricsServer } from '@corral/admin';
+import { fakeStatus } from '../../../../packages/member/src/status/testing/fake-status.ts';
 import { until } from '../../../harness/wait.ts';
 
 const opened: { close(): unknown }[] = [];

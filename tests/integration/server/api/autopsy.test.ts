@@ -2,10 +2,10 @@
 
 import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
+import { loadSettings } from '@corral/config';
 import { formatSessionId } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { expect, it } from 'vitest';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { listening } from '../../../harness/scoped.ts';
 import { anonymous, stores, untrusted } from '../security/fixtures.ts';

@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { afterAll } from 'vitest';
+import type { FlatSettings } from '@corral/config';
 import { run } from '../../../../packages/cli/src/run.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { until } from '../../../harness/wait.ts';
 import { HttpClient, apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';

@@ -1,7 +1,7 @@
 // Single nodes over HTTP, and requests that are malformed or too large.
 
 import { describe, expect, it, vi } from 'vitest';
-import { Pace } from '../../../../packages/server/src/util/scans.ts';
+import { Pace } from '@corral/member';
 import { openAcl } from '../wire.ts';
 import { bothBackends } from './backends.ts';
 import { apiServer, problemIn } from './http.ts';

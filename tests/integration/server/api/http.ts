@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { routes } from '@corral/api';
 import type { Problem, Route, RouteInput, RouteName, RouteOutput } from '@corral/api';
+import type { FlatSettings } from '@corral/config';
 import { opcodes, openAcl, records } from '@corral/protocol';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { startServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
-import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
+import { startServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
 import { adminSocketIn } from '../../../harness/admin-socket.ts';
 import { WireClient } from '../wire.ts';
 

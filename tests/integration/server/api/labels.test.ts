@@ -3,13 +3,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
+import { SessionLabels } from '@corral/member';
 import { lock } from '@corral/recipes';
-import { labelsInDirectory } from '@corral/server';
+import { labelsInDirectory } from '@corral/storage';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { labelsInBackup } from '../../../../packages/cli/src/commands/backup/labels.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
-import { SessionLabels } from '../../../../packages/server/src/sessions/labels.ts';
 import { eventually } from '../../../harness/wait.ts';
 import { Scene } from '../../cli/backups.ts';
 import { HttpClient, apiServer } from './http.ts';

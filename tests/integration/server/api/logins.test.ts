@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { FastifyReply } from 'fastify';
-import { Logins } from '../../../../packages/server/src/http/api/web/logins.ts';
+import { Logins } from '../../../../packages/admin/src/api/web/logins.ts';
 import { apiServer } from './http.ts';
 import type { Answer, HttpClient } from './http.ts';
 import { asSuper, superDigest } from './operations.ts';

@@ -1,7 +1,7 @@
 // Members of an ensemble of three with an API, of which a test starts as many as it needs.
 
 import { onTestFinished } from 'vitest';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
+import type { FlatSettings } from '@corral/config';
 import { prepareEnsemble } from '../../../harness/fixtures.ts';
 import { embedded } from '../serving-ensemble.ts';
 import { apiServer } from './http.ts';

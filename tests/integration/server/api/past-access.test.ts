@@ -2,10 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import { perms } from '@corral/client';
+import { usersFileLine } from '@corral/security';
 import { tunnelTo } from '../../../harness/scoped.ts';
 import { randomOf } from '../../../../packages/core/src/testing/random-history.ts';
 import { expect, it } from 'vitest';
-import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
 import { Scene } from '../../cli/backups.ts';
 import { fileWith } from '../security/fixtures.ts';
 import { changeLines } from './change-lines.ts';

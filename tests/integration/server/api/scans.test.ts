@@ -2,9 +2,9 @@
 
 import type { RouteInput, RouteOutput } from '@corral/api';
 import { connect } from '@corral/client';
+import type { FlatSettings } from '@corral/config';
 import { opcodes } from '@corral/protocol';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { corralConsole } from './backends.ts';
 import { apiServer, createAll } from './http.ts';
 import type { HttpClient } from './http.ts';

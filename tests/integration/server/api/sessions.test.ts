@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
-import { sessionLimits } from '../../../../packages/server/src/http/api/session/session.ts';
+import { sessionLimits } from '../../../../packages/admin/src/api/session/session.ts';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
 import { eventually, until } from '../../../harness/wait.ts';

@@ -1,14 +1,14 @@
 // Lists, searches and sums: complete, in order, and in short slices, also while the tree changes.
 
 import type { RouteInput, RouteOutput } from '@corral/api';
+import type { Steps } from '@corral/member';
 import { describe, expect, it } from 'vitest';
-import { Pace, Scans, scanLimits } from '../../../../packages/server/src/util/scans.ts';
-import type { Steps } from '../../../../packages/server/src/util/scans.ts';
-import { Listing } from '../../../../packages/server/src/http/api/tree/listings.ts';
-import { TreeReader } from '../../../../packages/server/src/http/api/tree/reader.ts';
-import { searchOf } from '../../../../packages/server/src/http/api/tree/search.ts';
-import { space } from '../../../../packages/server/src/http/api/tree/space.ts';
-import type { Caller } from '../../../../packages/server/src/http/api/web/callers.ts';
+import { Pace, Scans, scanLimits } from '../../../../packages/member/src/scans.ts';
+import { Listing } from '../../../../packages/admin/src/api/tree/listings.ts';
+import { TreeReader } from '../../../../packages/admin/src/api/tree/reader.ts';
+import { searchOf } from '../../../../packages/admin/src/api/tree/search.ts';
+import { space } from '../../../../packages/admin/src/api/tree/space.ts';
+import type { Caller } from '../../../../packages/admin/src/api/web/callers.ts';
 import { bothBackends } from './backends.ts';
 import { createAll } from './http.ts';
 import type { HttpClient } from './http.ts';

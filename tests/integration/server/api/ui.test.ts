@@ -4,10 +4,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
-import { buildAdminApp } from '../../../../packages/server/src/http/admin/admin-server.ts';
-import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
-import { channelOf } from '../../../../packages/server/src/http/api/web/channel.ts';
-import { serveUi } from '../../../../packages/server/src/http/api/web/ui.ts';
+import { buildAdminApp } from '../../../../packages/admin/src/commands/admin-server.ts';
+import { fakeStatus } from '../../../../packages/member/src/status/testing/fake-status.ts';
+import { channelOf } from '../../../../packages/admin/src/api/web/channel.ts';
+import { serveUi } from '../../../../packages/admin/src/api/web/ui.ts';
 import { suiteDir } from '../../../harness/scoped.ts';
 
 const dir = suiteDir();

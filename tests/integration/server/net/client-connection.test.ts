@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { ClientConnection } from '../../../../packages/server/src/net/client-connection.ts';
-import { descriptorOf, directBytesMax } from '../../../../packages/server/src/net/direct-write.ts';
+import { ClientConnection } from '../../../../packages/member/src/net/client-connection.ts';
+import { descriptorOf, directBytesMax } from '../../../../packages/member/src/net/direct-write.ts';
 import { socketPair } from '../../../harness/scoped.ts';
 
 /** Both ends of a connection. The client reads nothing until it is asked to. */

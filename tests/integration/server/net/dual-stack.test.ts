@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { startServer } from '@corral/server';
 import { expect, onTestFinished, test } from 'vitest';
-import { Listeners } from '../../../../packages/server/src/net/listeners.ts';
+import { Listeners } from '../../../../packages/member/src/net/listeners.ts';
 import { freePort, freePorts } from '../../../harness/ports.ts';
 import { tempDir } from '../../../harness/scoped.ts';
 import { answering } from '../settings/answering.ts';

@@ -4,10 +4,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { chooseInternals } from '../../../../packages/server/src/net/internals.ts';
-import type { Client } from '../../../../packages/server/src/net/client.ts';
-import { ClientListener } from '../../../../packages/server/src/net/client-listener.ts';
-import { MainSockets } from '../../../../packages/server/src/net/main-sockets.ts';
+import { ClientListener, MainSockets, chooseInternals } from '@corral/member';
+import type { Client } from '@corral/member';
 import { until } from '../../../harness/wait.ts';
 
 const ignore = (): void => undefined;

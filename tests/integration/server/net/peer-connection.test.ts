@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PeerConnection } from '../../../../packages/server/src/net/peer-connection.ts';
+import { PeerConnection } from '../../../../packages/member/src/net/peer-connection.ts';
 import { socketPair } from '../../../harness/scoped.ts';
 
 /** Both ends of a connection. The other member reads nothing until it is asked to. */

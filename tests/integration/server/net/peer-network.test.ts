@@ -7,9 +7,9 @@ import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { NameResolver } from '@corral/protocol';
 import type { NameCallback } from '@corral/protocol';
-import { PeerAllowlist } from '../../../../packages/server/src/net/peer-allowlist.ts';
-import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
-import type { HeldPorts, PeerEvents } from '../../../../packages/server/src/net/peer-network.ts';
+import { PeerAllowlist } from '../../../../packages/member/src/net/peer-allowlist.ts';
+import { PeerNetwork } from '../../../../packages/member/src/net/peer-network.ts';
+import type { HeldPorts, PeerEvents } from '../../../../packages/member/src/net/peer-network.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { until } from '../../../harness/wait.ts';
 

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
-import { localCredentials } from '@corral/server/authority';
 import { expect, test } from 'vitest';
-import { ClientConnection } from '../../../../packages/server/src/net/client-connection.ts';
-import { readSecuredInto } from '../../../../packages/server/src/net/shared-reads.ts';
+import { localCredentials } from '@corral/authority';
+import { ClientConnection } from '../../../../packages/member/src/net/client-connection.ts';
+import { readSecuredInto } from '../../../../packages/member/src/net/shared-reads.ts';
 import { listenOnPort } from '../../../harness/scoped.ts';
 
 test.each(['the shared buffer', 'the fallback'])('TLS through %s keeps the order across pauses', async (way) => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { writeInSteps } from '../../../../packages/server/src/net/write-in-steps.ts';
+import { writeInSteps } from '../../../../packages/member/src/net/write-in-steps.ts';
 import { socketPair } from '../../../harness/scoped.ts';
 
 function* endless(): Generator<string> {

@@ -12,17 +12,12 @@ import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { Logger } from '../../../../packages/server/src/logging/logger.ts';
-import {
-  createAuthority,
-  issue,
-  keyStoreOf,
-  revocationList,
-} from '../../../../packages/server/src/security/authority.ts';
-import type { Credentials } from '../../../../packages/server/src/security/authority.ts';
-import { CorralServer } from '../../../../packages/server/src/lifecycle/server.ts';
+import { createAuthority, issue, keyStoreOf, revocationList } from '@corral/authority';
+import type { Credentials } from '@corral/authority';
+import { loadSettings } from '@corral/config';
+import type { FlatSettings } from '@corral/config';
+import { Logger } from '@corral/platform';
+import { CorralServer } from '../../../../packages/server/src/server.ts';
 import { WireClient } from '../wire.ts';
 import { atExit } from '../../../harness/process.ts';
 
@@ -38,7 +33,7 @@ export function fileWith(content: string | Uint8Array, name = 'file'): string {
 }
 
 export const javaStore = (name: string): string =>
-  fileURLToPath(new URL(`../../../../packages/server/test-data/stores/${name}`, import.meta.url));
+  fileURLToPath(new URL(`../../../../packages/security/test-data/stores/${name}`, import.meta.url));
 
 export const dayMs = 86_400_000;
 export const authority = await createAuthority(1000);

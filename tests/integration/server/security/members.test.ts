@@ -1,9 +1,9 @@
 import dns from 'node:dns/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { connect } from 'node:tls';
+import type { FlatSettings } from '@corral/config';
 import { authPacket, authStatus } from '@corral/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { until } from '../../../harness/wait.ts';
 import { mockLookup } from '../net/mock-lookup.ts';
 import * as f from './fixtures.ts';

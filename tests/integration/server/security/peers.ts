@@ -1,13 +1,13 @@
 // The network of a member without its core: a test sees exactly the bytes that a core would.
 
+import { loadSettings } from '@corral/config';
+import type { FlatSettings } from '@corral/config';
 import type { PeerPort } from '@corral/core';
+import { memberParts } from '@corral/member';
 import { JuteWriter, writeInitialMessage } from '@corral/protocol';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { memberParts } from '../../../../packages/server/src/host/member-parts.ts';
-import type { PeerConnection } from '../../../../packages/server/src/net/peer-connection.ts';
-import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
-import { Security } from '../../../../packages/server/src/security/security.ts';
+import { Security } from '@corral/security';
+import type { PeerConnection } from '../../../../packages/member/src/net/peer-connection.ts';
+import { PeerNetwork } from '../../../../packages/member/src/net/peer-network.ts';
 import { until } from '../../../harness/wait.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import { jaas, keptLog, stores } from './fixtures.ts';

@@ -1,7 +1,7 @@
 // The CAs and revocation lists of a company's own PKI.
 
 import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
-import type { Credentials } from '../../../../packages/server/src/security/authority.ts';
+import type { Credentials } from '@corral/authority';
 import * as f from './fixtures.ts';
 
 // It needs the metadata that authority.ts has loaded.

@@ -9,7 +9,7 @@ import { Socket } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, onTestFinished, vi } from 'vitest';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
+import type { FlatSettings } from '@corral/config';
 import * as f from './fixtures.ts';
 
 export const superuser = await f.holder('admin', { hosts: [] });

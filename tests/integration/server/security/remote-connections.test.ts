@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { TLSSocket } from 'node:tls';
 import { expect, test, vi } from 'vitest';
-import { revocationList } from '../../../../packages/server/src/security/authority.ts';
+import { revocationList } from '@corral/authority';
 import { until } from '../../../harness/wait.ts';
 import { openAcl } from '../wire.ts';
 import * as f from './fixtures.ts';

@@ -1,10 +1,9 @@
 // Under admin.certificates=clients: who gets past the checks of each route and admin command, from another machine.
 
+import { commands, privileged } from '@corral/admin';
 import { apiBase, routes, splitKey } from '@corral/api';
 import type { RouteName } from '@corral/api';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { commands } from '../../../../packages/server/src/http/admin/commands.ts';
-import { privileged } from '../../../../packages/server/src/http/admin/snapshot-commands.ts';
 import { isFull } from '../../../harness/tier.ts';
 import { openAcl } from '../wire.ts';
 import * as f from './fixtures.ts';

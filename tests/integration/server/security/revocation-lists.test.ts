@@ -3,10 +3,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { reviewConfig } from '../../../../packages/server/src/config-tools/review.ts';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
-import { keyStoreOf, revocationList } from '../../../../packages/server/src/security/authority.ts';
-import { Security } from '../../../../packages/server/src/security/security.ts';
+import { keyStoreOf, revocationList } from '@corral/authority';
+import { loadSettings } from '@corral/config';
+import { reviewConfig } from '@corral/doctor';
+import { Security } from '@corral/security';
 import * as f from './fixtures.ts';
 import { authority, listOf, pemOf } from './pki.ts';
 

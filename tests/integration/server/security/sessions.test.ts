@@ -2,10 +2,10 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { FlatSettings } from '@corral/config';
 import type { SessionId } from '@corral/protocol';
 import { expect, onTestFinished, test } from 'vitest';
 import { apachePassword } from '../../../../packages/core/src/sessions/session-id.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { until } from '../../../harness/wait.ts';
 import { TestEnsemble } from '../serving-ensemble.ts';
 import { WireClient } from '../wire.ts';

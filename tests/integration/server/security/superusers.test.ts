@@ -1,8 +1,7 @@
 // X509AuthenticationProvider.superUser.<any>, on each path that knows the single setting.
 
 import { expect, test } from 'vitest';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
-import { LiveSettings } from '../../../../packages/server/src/config/live.ts';
+import { LiveSettings, loadSettings } from '@corral/config';
 import * as f from './fixtures.ts';
 import { disguisePeers, opened, statusOf, superuser, withHeader } from './remote-admin.ts';
 

@@ -1,10 +1,10 @@
 // Attacks on the ports between members that only credentials can stop. Each one succeeds against an open ensemble, which
 // shows that it is a real one.
 
+import type { FlatSettings } from '@corral/config';
 import * as wire from '@corral/protocol';
 import type { Epoch, PacketName, SessionId, Zxid } from '@corral/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { until } from '../../../harness/wait.ts';
 import { prepareEnsemble } from '../../../harness/fixtures.ts';
 import { embedded } from '../serving-ensemble.ts';

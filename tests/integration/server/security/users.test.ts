@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { digestInitiator, saslServices } from '@corral/protocol';
+import { usersFileLine } from '@corral/security';
 import { expect, it } from 'vitest';
-import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
 import { until } from '../../../harness/wait.ts';
 import { fileWith, jaas, started } from './fixtures.ts';
 

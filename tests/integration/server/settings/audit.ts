@@ -2,7 +2,7 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
+import type { FlatSettings } from '@corral/config';
 import { newDir, started } from '../security/fixtures.ts';
 import { proof } from './proof.ts';
 import type { Proofs } from './proof.ts';

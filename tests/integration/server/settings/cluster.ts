@@ -1,11 +1,11 @@
 // The effects of the ensemble settings, on a virtual clock.
 
+import type { FlatSettings } from '@corral/config';
+import { coreOptions } from '@corral/member';
 import { errorCodes } from '@corral/protocol';
 import { ClusterNode, MemoryCluster } from '../../../../packages/core/src/testing/memory-cluster.ts';
 import { bytesOf, open } from '../../../../packages/core/src/testing/test-client.ts';
 import type { TestClient } from '../../../../packages/core/src/testing/test-client.ts';
-import { coreOptions } from '../../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 

@@ -1,6 +1,6 @@
 // The settings of the console and the HTTP API, seen in its answers.
 
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
+import type { FlatSettings } from '@corral/config';
 import { apiServer } from '../api/http.ts';
 import type { HttpClient } from '../api/http.ts';
 import { apiMembers } from '../api/members.ts';

@@ -1,17 +1,16 @@
 // The effects of the core's settings on clients, on a virtual clock.
 
 import { createHash } from 'node:crypto';
+import { LiveSettings, loadSettings } from '@corral/config';
+import type { FlatSettings } from '@corral/config';
 import { SnapshotReader } from '@corral/core';
 import type { RecoveryTarget, ReplicaOptions } from '@corral/core';
+import { coreOptions, tuningOf } from '@corral/member';
 import { errorCodes, opcodes } from '@corral/protocol';
 import { MemoryReplica } from '../../../../packages/core/src/testing/memory-replica.ts';
 import { multiBody } from '../../../../packages/core/src/testing/multi.ts';
 import { bytesOf, open } from '../../../../packages/core/src/testing/test-client.ts';
 import type { TestClient } from '../../../../packages/core/src/testing/test-client.ts';
-import { LiveSettings } from '../../../../packages/server/src/config/live.ts';
-import { coreOptions, loadSettings } from '../../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { tuningOf } from '../../../../packages/server/src/host/replica-options.ts';
 import { laterChanges, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 

@@ -1,10 +1,10 @@
 // The settings of Kerberos.
 
 import { lookupService } from 'node:dns/promises';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { Kerberos } from '../../../../packages/server/src/security/kerberos/kerberos.ts';
-import { userMapper } from '../../../../packages/server/src/security/kerberos/principals.ts';
+import { loadSettings } from '@corral/config';
+import type { FlatSettings } from '@corral/config';
+import { Kerberos } from '@corral/security';
+import { userMapper } from '../../../../packages/security/src/kerberos/principals.ts';
 import { fileWith } from '../security/fixtures.ts';
 import { proof } from './proof.ts';
 import type { Proofs } from './proof.ts';

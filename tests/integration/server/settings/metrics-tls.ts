@@ -2,7 +2,7 @@
 
 import type { RequestOptions } from 'node:https';
 import { expect } from 'vitest';
-import { ConfigError } from '../../../../packages/server/src/config/load.ts';
+import { ConfigError } from '@corral/config';
 import { freePorts } from '../../../harness/ports.ts';
 import * as f from '../security/fixtures.ts';
 import { proof } from './proof.ts';

@@ -4,8 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import type { SettingName } from '../../../../packages/server/src/config/settings.ts';
+import type { FlatSettings, SettingName } from '@corral/config';
 
 /** Under this key, settings hold the changes that are made to a server as soon as it runs. */
 const changes = Symbol('changes');

@@ -1,8 +1,8 @@
 // Runs a server for the duration of one observation.
 
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { startServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
-import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
+import type { FlatSettings } from '@corral/config';
+import { startServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
 import { inDirectory, laterChanges } from './proof.ts';
 
 type Look = (server: RunningServer, dir: string) => unknown;

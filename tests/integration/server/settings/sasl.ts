@@ -1,11 +1,11 @@
 // The settings of SASL, for clients and between members, and of session passwords.
 
+import type { FlatSettings } from '@corral/config';
 import { errorCodes } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
+import { usersFileLine } from '@corral/security';
 import { apachePassword } from '../../../../packages/core/src/sessions/session-id.ts';
 import type { TestClient } from '../../../../packages/core/src/testing/test-client.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
 import { fileWith, jaas, started } from '../security/fixtures.ts';
 import { call, memberSasl } from '../security/peers.ts';
 import { logIn } from '../security/sasl-login.ts';

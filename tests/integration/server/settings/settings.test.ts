@@ -2,9 +2,8 @@
 // without effect. A new row fails here until it has a proof.
 
 import { describe, expect, it } from 'vitest';
-import type { IgnoredSetting } from '../../../../packages/server/src/config/draft.ts';
-import { loadSettings } from '../../../../packages/server/src/embedded.ts';
-import { rows } from '../../../../packages/server/src/config/sources.ts';
+import { loadSettings, rows } from '@corral/config';
+import type { IgnoredSetting } from '../../../../packages/config/src/draft.ts';
 import { auditProofs } from './audit.ts';
 import { clusterProofs } from './cluster.ts';
 import { consoleProofs } from './console.ts';

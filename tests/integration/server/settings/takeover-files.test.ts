@@ -2,9 +2,9 @@
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
+import type { FlatSettings } from '@corral/config';
 import { snapshotsIn } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
-import type { FlatSettings } from '@corral/server';
 import { expect, it } from 'vitest';
 import { eventually } from '../../../harness/wait.ts';
 import { Scene } from '../../cli/backups.ts';

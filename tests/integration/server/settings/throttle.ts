@@ -1,9 +1,9 @@
 // The rate limit settings at and near their bounds, on a virtual clock.
 
+import type { FlatSettings } from '@corral/config';
 import { errorCodes } from '@corral/protocol';
 import type { MemoryReplica } from '../../../../packages/core/src/testing/memory-replica.ts';
 import type { Greeting, TestClient } from '../../../../packages/core/src/testing/test-client.ts';
-import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { replicaOf } from './core.ts';
 import { proof } from './proof.ts';
 import type { Proofs } from './proof.ts';

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { ServerResponse } from 'node:http';
 import { expect, it, onTestFinished } from 'vitest';
-import { Counter } from '../../../../packages/server/src/metrics/registry.ts';
-import { Collector, collectorLimits } from '../../../../packages/server/src/tracing/collector.ts';
-import { otlpCodec } from '../../../../packages/server/src/tracing/otlp.ts';
-import { childOf, sharedIds } from '../../../../packages/server/src/tracing/span.ts';
+import { Counter } from '../../../../packages/member/src/metrics/registry.ts';
+import { Collector, collectorLimits } from '../../../../packages/member/src/tracing/collector.ts';
+import { otlpCodec } from '../../../../packages/member/src/tracing/otlp.ts';
+import { childOf, sharedIds } from '../../../../packages/member/src/tracing/span.ts';
 import { until } from '../../../harness/wait.ts';
 import { listening } from '../../../harness/scoped.ts';
 

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { Descriptors, takeHandle } from '../../../../packages/server/src/threads/descriptors.ts';
+import { Descriptors, takeHandle } from '../../../../packages/member/src/threads/descriptors.ts';
 import { listenOnPort } from '../../../harness/scoped.ts';
 
 it('a stale handle is closed only while no file uses its descriptor number', async () => {

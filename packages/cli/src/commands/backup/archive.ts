@@ -1,9 +1,11 @@
 // Reads the chains of one backup history through the cursor.
 
 import { logHeaderBytes } from '@corral/core/storage';
+import { failsTrial, isGap, readForward } from '@corral/history';
+import type { Archive, Gap } from '@corral/history';
 import { ProtocolError, epochOf } from '@corral/protocol';
-import { failsTrial, isGap, readForward, runsIn } from '@corral/server/history';
-import type { Archive, Gap, LogPiece } from '@corral/server/history';
+import { runsIn } from '@corral/storage';
+import type { LogPiece } from '@corral/storage';
 import type { Catalog } from './catalog.ts';
 import { outlineOf } from './chain.ts';
 import type { Chain, ChainHead, Outline } from './chain.ts';

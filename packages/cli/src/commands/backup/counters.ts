@@ -1,9 +1,10 @@
 // A restore to an earlier point keeps the latest sequence counters, so that no number is issued twice.
 
 import type { RestoredState } from '@corral/core';
+import { describeGap, isGap, readForward, readSnapshot, writesOf } from '@corral/history';
+import type { Archive } from '@corral/history';
 import { decodeText, parentPath } from '@corral/protocol';
-import { describeGap, isGap, readForward, readSnapshot, recordsOf, writesOf } from '@corral/server/history';
-import type { Archive } from '@corral/server/history';
+import { recordsOf } from '@corral/storage';
 import type { IdCounters } from './ids.ts';
 import { txnOf } from './source.ts';
 

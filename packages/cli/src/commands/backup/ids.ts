@@ -1,10 +1,10 @@
 // Raises the counters of the recipe `ids` in a restored backup, so that no id is issued twice.
 
 import type { RestoredState } from '@corral/core';
+import { dataOfNextId, listsIds, marksOf, nextIdIn, pathsFrom } from '@corral/history';
+import type { NodeTxn } from '@corral/history';
 import { parentPath } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { dataOfNextId, listsIds, marksOf, nextIdIn, pathsFrom } from '@corral/server/history';
-import type { NodeTxn } from '@corral/server/history';
 
 type SetData = Extract<NodeTxn, { kind: 'setData' }>;
 

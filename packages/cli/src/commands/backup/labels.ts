@@ -2,8 +2,8 @@
 // servers.
 
 import type { LogRecord } from '@corral/core';
-import { LabelIndex, labelBlockOf, parseLabels } from '@corral/server/history';
-import type { ClientLabels } from '@corral/server/history';
+import { LabelIndex, labelBlockOf, parseLabels } from '@corral/storage';
+import type { ClientLabels } from '@corral/storage';
 import type { Catalog } from './catalog.ts';
 import type { Chain, ChainHead } from './chain.ts';
 import { getChecked, putPacked } from './objects.ts';

@@ -2,8 +2,8 @@
 
 import { SnapshotReader, follows } from '@corral/core/storage';
 import type { LogRecord, RestoredState, TxnHeader } from '@corral/core';
+import { replayState } from '@corral/history';
 import { ProtocolError, formatZxid } from '@corral/protocol';
-import { replayState } from '@corral/server/history';
 import type { Chain, ChainHead } from './chain.ts';
 import { positionOf, positionText, recordsIn, unpack } from './objects.ts';
 import type { Segment } from './objects.ts';

@@ -3,10 +3,10 @@
 
 import { SnapshotReader, logFileHeader } from '@corral/core/storage';
 import type { LogRecord, SnapshotSummary } from '@corral/core';
+import { describeGap } from '@corral/history';
+import type { Gap } from '@corral/history';
 import { byteText, counted, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { describeGap } from '@corral/server/history';
-import type { Gap } from '@corral/server/history';
 import { linesOf } from '../../admin-client/failures.ts';
 import { pause } from '../../lib/time.ts';
 import { chainBeforeGap, gapBetweenEpochs } from './archive.ts';

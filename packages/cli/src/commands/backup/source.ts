@@ -1,12 +1,14 @@
 // Reads backup data with the admin commands `txn_log` and `snapshot`, and validates every response.
 
+import { reasonOf, refusalIn } from '@corral/admin-client';
 import { follows, readTxnPayload } from '@corral/core/storage';
 import type { LogRecord, TxnRecord } from '@corral/core';
+import { missingText } from '@corral/history';
+import type { Gap } from '@corral/history';
 import { epochOf, formatHostPort, formatZxid, isSafeZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { reasonOf, refusalIn } from '@corral/server/cluster';
-import { missingText, selectionText } from '@corral/server/history';
-import type { Gap, Selection } from '@corral/server/history';
+import { selectionText } from '@corral/storage';
+import type { Selection } from '@corral/storage';
 import { open } from '../../admin-client/downloads.ts';
 import type { Source as AdminSource } from '../../admin-client/downloads.ts';
 import { AdminError, asFailure } from '../../admin-client/failures.ts';

@@ -2,7 +2,7 @@
 
 import { readFile, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { makePrivateDirectory, newFileMode } from '@corral/server/platform';
+import { makePrivateDirectory, newFileMode } from '@corral/platform';
 import { replaceFile, syncNames } from '../../lib/atomic-file.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
 

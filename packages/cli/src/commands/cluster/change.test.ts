@@ -1,7 +1,7 @@
+import { preview } from '@corral/doctor';
+import type { Change } from '@corral/doctor';
 import { parseEnsembleConfig } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
-import { preview } from '@corral/server/cluster';
-import type { Change } from '@corral/server/cluster';
 import { parseLeaving, parseMembersFile, previewText } from './change.ts';
 
 const three = parseEnsembleConfig(

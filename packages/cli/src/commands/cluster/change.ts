@@ -1,8 +1,8 @@
 // Parses and prints a membership change. The server package computes its effect on the quorum.
 
+import { count, listed, observersOf, quorumFacts, survivesWords } from '@corral/doctor';
+import type { ClusterStatus, Preview } from '@corral/doctor';
 import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
-import { count, listed, observersOf, quorumFacts, survivesWords } from '@corral/server/cluster';
-import type { ClusterStatus, Preview } from '@corral/server/cluster';
 import { tableText } from '../../lib/text-table.ts';
 import { entriesOfMembersFile } from '../../ensemble/members-file.ts';
 

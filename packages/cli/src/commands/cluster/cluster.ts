@@ -1,8 +1,8 @@
 // corral cluster: ensemble status, reconfiguration, leader transfer and quorum repairs.
 
 import type { Command } from 'commander';
+import type { Change } from '@corral/doctor';
 import { EnsembleConfigError } from '@corral/protocol';
-import type { Change } from '@corral/server/cluster';
 import type { Context } from '../../lib/context.ts';
 import { AllUnreachable, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { hex, printJson } from '../../lib/output.ts';

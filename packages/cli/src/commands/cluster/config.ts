@@ -1,10 +1,10 @@
 // corral config get | set | diff: the settings of running servers. The servers validate and apply changes.
 
+import { objectsIn, textOf } from '@corral/admin-client';
+import type { AdminResult } from '@corral/admin-client';
 import type { AdminSetting, AdminSettingChange } from '@corral/protocol';
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { objectsIn, textOf } from '@corral/server/cluster';
-import type { AdminResult } from '@corral/server/cluster';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { allFailedError } from '../../admin-client/failures.ts';
 import { tableText } from '../../lib/text-table.ts';

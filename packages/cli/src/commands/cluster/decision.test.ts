@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { askCommand } from '@corral/admin-client';
 import { parseAddress } from '@corral/client';
-import { askCommand } from '@corral/server/cluster';
 import { adminAddresses } from '../../admin-client/servers.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { bestAnswer, decisionText } from './decision.ts';

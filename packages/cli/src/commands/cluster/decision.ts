@@ -1,9 +1,9 @@
 // Fetches and prints the commit trace of a write: proposal, ACKs and commit. Only the leader of that time has all of
 // it.
 
+import { objectsIn } from '@corral/admin-client';
+import type { AdminResult, Answer } from '@corral/admin-client';
 import type { AdminAnswers } from '@corral/protocol';
-import { objectsIn } from '@corral/server/cluster';
-import type { AdminResult, Answer } from '@corral/server/cluster';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { AdminPorts, briefTimeoutMs } from '../../admin-client/admin-ports.ts';
 import { allFailedError, failureOf, isDenied, linesOf } from '../../admin-client/failures.ts';

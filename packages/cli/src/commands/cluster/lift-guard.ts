@@ -1,7 +1,7 @@
 // corral cluster initialize | accept-config: overrides a safety check that stops running servers from forming a quorum.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Port } from '@corral/server/cluster';
+import type { Port } from '@corral/admin-client';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { allFailedError, linesOf } from '../../admin-client/failures.ts';
 import { CodedError, advising } from '../../lib/exit-codes.ts';

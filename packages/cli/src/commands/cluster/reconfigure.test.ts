@@ -2,8 +2,8 @@
 
 import { ZkError } from '@corral/client';
 import type { ZkErrorCode } from '@corral/client';
+import type { Change } from '@corral/doctor';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Change } from '@corral/server/cluster';
 import { exitCodeOf } from '../../lib/exit-codes.ts';
 import { reconfigure } from './reconfigure.ts';
 import type { ReconfigureFlags } from './reconfigure.ts';

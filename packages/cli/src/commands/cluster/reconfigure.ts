@@ -1,11 +1,12 @@
 // corral cluster add | remove | reconfig. Previews the effect on the quorum, asks for confirmation if fault tolerance
 // drops, and submits the change conditional on the previewed configuration version.
 
+import { askMember } from '@corral/admin-client';
 import { EnsembleConfigError, parseEnsembleConfig, sameMembers, zxidHex } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import type { CallOptions, Client, ZkErrorCode } from '@corral/client';
-import { askMember, preview, previewJson, reconfigAdvice, withSilentJoiners } from '@corral/server/cluster';
-import type { Change, MemberStatus, Preview } from '@corral/server/cluster';
+import { preview, previewJson, reconfigAdvice, withSilentJoiners } from '@corral/doctor';
+import type { Change, MemberStatus, Preview } from '@corral/doctor';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, advising } from '../../lib/exit-codes.ts';
 import { printJson } from '../../lib/output.ts';

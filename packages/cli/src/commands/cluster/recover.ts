@@ -1,8 +1,8 @@
 // corral cluster recover: gives an ensemble whose members have lost their votes a quorum again. It keeps no state of its
 // own, so it can be interrupted, repeated, and run on one machine after another.
 
+import type { Port } from '@corral/admin-client';
 import { formatHostPort, formatZxid } from '@corral/protocol';
-import type { Port } from '@corral/server/cluster';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { allFailedError } from '../../admin-client/failures.ts';
 import type { History, Vote } from '../../admin-client/votes.ts';

@@ -1,7 +1,7 @@
 // Finds the members of an ensemble without a quorum, and polls their votes.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Port } from '@corral/server/cluster';
+import type { Port } from '@corral/admin-client';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { linesOf } from '../../admin-client/failures.ts';
 import { isVote } from '../../admin-client/votes.ts';

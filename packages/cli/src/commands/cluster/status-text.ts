@@ -1,6 +1,6 @@
 // The text output of `corral cluster status`.
 
-import type { ClusterStatus, MemberStatus } from '@corral/server/cluster';
+import type { ClusterStatus, MemberStatus } from '@corral/doctor';
 import { tableText } from '../../lib/text-table.ts';
 
 const head = [

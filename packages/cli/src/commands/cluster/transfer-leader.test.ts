@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import type { Fetch } from '@corral/server/cluster';
+import type { Fetch } from '@corral/admin-client';
 import type { Target } from '../../connection/target.ts';
 import { transferLeader } from './transfer-leader.ts';
 

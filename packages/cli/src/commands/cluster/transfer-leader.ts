@@ -1,7 +1,7 @@
 // corral cluster transfer-leader: asks the leader to step down, and waits for its successor.
 
-import { refusalIn } from '@corral/server/cluster';
-import type { AdminResult } from '@corral/server/cluster';
+import { refusalIn } from '@corral/admin-client';
+import type { AdminResult } from '@corral/admin-client';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';
 import { allFailedError, failureOf, isDenied } from '../../admin-client/failures.ts';

@@ -1,11 +1,13 @@
 // Finds the servers that could not apply a change of members, and says why a change must be refused for them. Only a
 // server's own word counts: Apache, earlier releases and servers that do not answer are taken to be able.
 
+import { fourLetterWord } from '@corral/admin-client';
+import type { Port } from '@corral/admin-client';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
+import { clientEndpoint, listed, quorumFacts } from '@corral/doctor';
+import type { MemberStatus, Preview } from '@corral/doctor';
 import type { EnsembleConfig } from '@corral/protocol';
-import { clientEndpoint, fourLetterWord, listed, quorumFacts } from '@corral/server/cluster';
-import type { MemberStatus, Port, Preview } from '@corral/server/cluster';
 import { askVote } from '../../admin-client/reported-admin.ts';
 import type { Servers } from '../../connection/servers.ts';
 

@@ -1,9 +1,9 @@
 // A cache of child lists. The client protocol has no paging, so without it every page would fetch the whole list.
 
+import { fullPath } from '@corral/admin';
 import { ProblemError } from '@corral/api';
 import { byteText } from '@corral/protocol';
 import type { Stat } from '@corral/protocol';
-import { fullPath } from '@corral/server/console';
 import { unthrottled } from '../../transfer/throttle.ts';
 import { replyBytesMax } from './link.ts';
 import { costOf } from './rate-limit.ts';

@@ -1,9 +1,6 @@
 // The pages of `GET /tree`. Only the children on a page are read.
 
 import { setImmediate } from 'node:timers/promises';
-import { ProblemError } from '@corral/api';
-import type { Child, RouteOutput, RouteRequest } from '@corral/api';
-import { formatZxid, nameContains } from '@corral/protocol';
 import {
   checkStart,
   compareNaturally,
@@ -14,7 +11,10 @@ import {
   previewOf,
   sequenceOf,
   statJson,
-} from '@corral/server/console';
+} from '@corral/admin';
+import { ProblemError } from '@corral/api';
+import type { Child, RouteOutput, RouteRequest } from '@corral/api';
+import { formatZxid, nameContains } from '@corral/protocol';
 import { joined } from '../../nodes/walk.ts';
 import type { ChildLists } from './child-lists.ts';
 import { kindOf } from './requests.ts';

@@ -2,13 +2,13 @@
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
+import { aclEntryJson, statJson } from '@corral/admin';
+import type { Feed, HistoryAccess, RemoteCluster, TreeAccess, Unheard } from '@corral/admin';
 import { ProblemError } from '@corral/api';
 import type { TopicName } from '@corral/api';
+import { observed } from '@corral/history';
+import type { Archive } from '@corral/history';
 import { limits } from '@corral/protocol';
-import { aclEntryJson, statJson } from '@corral/server/console';
-import type { Feed, HistoryAccess, RemoteCluster, TreeAccess, Unheard } from '@corral/server/console';
-import { observed } from '@corral/server/history';
-import type { Archive } from '@corral/server/history';
 import { queryTimeoutMs } from '../../connection/servers.ts';
 import { fileProblem } from '../../lib/exit-codes.ts';
 import { SourceFailed } from '../backup/source.ts';

@@ -1,8 +1,9 @@
 // Collects the facts of the diagnosis for `corral console`. It writes nothing, and asks only the servers of the context.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askServer, isOpenToAll, laggingMembers, withoutNamespaces } from '@corral/server/cluster';
-import type { Inquiry, LiveFacts } from '@corral/server/cluster';
+import { askServer } from '@corral/admin-client';
+import { isOpenToAll, laggingMembers, withoutNamespaces } from '@corral/doctor';
+import type { Inquiry, LiveFacts } from '@corral/doctor';
 import { queryTimeoutMs } from '../../connection/servers.ts';
 import { probeAdminPorts } from '../doctor/admin-ports.ts';
 import type { Link } from './link.ts';

@@ -1,10 +1,11 @@
 // Asks the members' admin ports with the identity of the context. It asks only the servers that the context names, and only
 // at the ports that they report. Of the browser's request, nothing but the checked values of a question goes there.
 
+import type { Answers, Question, Unheard } from '@corral/admin';
+import type { AdminResult, Port } from '@corral/admin-client';
 import { ProblemError } from '@corral/api';
+import type { MemberStatus } from '@corral/doctor';
 import { formatHostPort } from '@corral/protocol';
-import type { AdminResult, MemberStatus, Port } from '@corral/server/cluster';
-import type { Answers, Question, Unheard } from '@corral/server/console';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';
 import { bySettings, onCertificates, onLoopback } from '../../admin-client/advice.ts';

@@ -1,11 +1,11 @@
 // The health, size and load of a cluster. The servers are asked only while a page shows the results.
 
+import { Timeline, clientsQuestion, diagnosisJson } from '@corral/admin';
+import type { Feed } from '@corral/admin';
 import type { Ensemble, RouteOutput, Samples } from '@corral/api';
+import { Inquiry, roundMs, verdictOf } from '@corral/doctor';
+import type { LiveFacts, Report } from '@corral/doctor';
 import { formatMember, formatZxid } from '@corral/protocol';
-import { Inquiry, roundMs } from '@corral/server/cluster';
-import type { LiveFacts, Report } from '@corral/server/cluster';
-import { Timeline, clientsQuestion, diagnosisJson, verdictOf } from '@corral/server/console';
-import type { Feed } from '@corral/server/console';
 import { connectionsOf } from '../../admin-client/connections.ts';
 import { queryTimeoutMs } from '../../connection/servers.ts';
 import { Diagnosis } from './diagnosis.ts';

@@ -1,11 +1,11 @@
 // The topic `tree`. It uses one-time watches: every release can remove them, and a busy node triggers them only once
 // per read. The changes are derived from the Stat, because events have no zxid before ZooKeeper 3.9.
 
+import { fullPath } from '@corral/admin';
+import type { Feed } from '@corral/admin';
 import type { EventData } from '@corral/api';
 import type { Stat } from '@corral/client';
 import { formatZxid } from '@corral/protocol';
-import { fullPath } from '@corral/server/console';
-import type { Feed } from '@corral/server/console';
 import { hasCode } from '../../lib/exit-codes.ts';
 import { ifExists } from '../../nodes/walk.ts';
 import type { Link } from './link.ts';

@@ -2,9 +2,9 @@
 // ACLs and access rules as the client port, so such a member shows what a walk would find, and no more.
 // It asks only the servers that the context names, and only at the ports that they report.
 
+import type { Port } from '@corral/admin-client';
 import { routes } from '@corral/api';
 import type { Identity } from '@corral/api';
-import type { Port } from '@corral/server/cluster';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';
 import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';

@@ -2,12 +2,11 @@
 // download the logs comes from elsewhere, such as the files of this machine.
 
 import { createHash } from 'node:crypto';
+import type { HistoryAccess } from '@corral/admin';
 import { parseAddress } from '@corral/client';
 import type { Identity } from '@corral/core';
-import { ArchiveAccess } from '@corral/server/console';
-import type { HistoryAccess } from '@corral/server/console';
-import { subtreeScope } from '@corral/server/history';
-import type { Archive } from '@corral/server/history';
+import { ArchiveAccess, subtreeScope } from '@corral/history';
+import type { Archive } from '@corral/history';
 import type { Link } from './link.ts';
 
 /** A server does not tell clients its DigestAuthenticationProvider.digestAlg. Each hash proves the same password. */

@@ -1,11 +1,11 @@
 // Sends the console's requests. Paths are relative to the chroot, and errors are ProblemErrors.
 
+import { fullRequest, relativePath } from '@corral/admin';
+import type { TreeAccess } from '@corral/admin';
 import { ProblemError } from '@corral/api';
 import type { ProblemCode } from '@corral/api';
 import { JuteReader, JuteWriter, limits, opNames, opcodes, ops, writeExpectedCzxid } from '@corral/protocol';
 import type { OpName, OpRequest, OpResponse, OpRow, Stat } from '@corral/protocol';
-import { fullRequest, relativePath } from '@corral/server/console';
-import type { TreeAccess } from '@corral/server/console';
 import { sendEncoded } from '../../transfer/live-tree.ts';
 import type { Link } from './link.ts';
 import { RateLimit, costOf } from './rate-limit.ts';

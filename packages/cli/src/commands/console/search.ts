@@ -1,11 +1,11 @@
 // The pages of `GET /search`. A search sends requests only while a page is awaited.
 
 import { randomUUID } from 'node:crypto';
+import { conditionsOf, cursorOf, dataMatcher, partsOfCursor, pathMatcher, statJson } from '@corral/admin';
 import { ProblemError } from '@corral/api';
 import type { Match, RouteOutput, RouteRequest } from '@corral/api';
 import { formatZxid } from '@corral/protocol';
 import type { Stat } from '@corral/protocol';
-import { conditionsOf, cursorOf, dataMatcher, partsOfCursor, pathMatcher, statJson } from '@corral/server/console';
 import { namesMax } from './child-lists.ts';
 import { kindOf } from './requests.ts';
 import type { Requests } from './requests.ts';

@@ -2,8 +2,9 @@
 
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { startConsole } from '@corral/admin';
+import { setV8Flags } from '@corral/member';
 import { formatHostPort } from '@corral/protocol';
-import { setV8Flags, startConsole } from '@corral/server/console';
 import { checkedContext, readContexts } from '../../connection/contexts.ts';
 import { serversOf } from '../../connection/servers.ts';
 import { resolveTarget } from '../../connection/target.ts';

@@ -1,11 +1,13 @@
 // Asks the given servers for their status. Other members of the configuration are listed, but never contacted.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withKnownLag } from '@corral/admin';
+import { isCorral } from '@corral/admin-client';
+import type { Port, ServerFacts } from '@corral/admin-client';
+import { RollCall, clientEndpoint, clusterStatus } from '@corral/doctor';
+import type { ClusterStatus, Reply } from '@corral/doctor';
 import { formatHostPort, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
-import { RollCall, clientEndpoint, clusterStatus, isCorral } from '@corral/server/cluster';
-import type { ClusterStatus, Port, Reply, ServerFacts } from '@corral/server/cluster';
-import { withKnownLag } from '@corral/server/console';
 import { fieldsOf } from '../../admin-client/four-letter.ts';
 import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';
 import { askMembers, sidOf } from '../../ensemble/discovery.ts';

@@ -1,9 +1,9 @@
 // The CLI's tree for the subtree writer, within the console's rate limit, memory limit and read-only mode.
 
+import { fullPath, writerErrors } from '@corral/admin';
 import { ProblemError } from '@corral/api';
+import type { Key, KeyedSession, LiveTree, NodeState } from '@corral/history';
 import { byteText } from '@corral/protocol';
-import { fullPath, writerErrors } from '@corral/server/console';
-import type { Key, KeyedSession, LiveTree, NodeState } from '@corral/server/history';
 import { liveTree } from '../../transfer/live-tree.ts';
 import { Link } from './link.ts';
 import { costOf } from './rate-limit.ts';

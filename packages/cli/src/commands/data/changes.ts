@@ -1,9 +1,9 @@
 // corral changes <path>: prints the change stream, and resumes it on another member after a failure.
 
+import { isOutOfSync, unanswered } from '@corral/admin-client';
 import { changes } from '@corral/client';
 import type { ChangeEvent, ChangeStreamError, NodeChange } from '@corral/client';
 import { formatHostPort } from '@corral/protocol';
-import { isOutOfSync, unanswered } from '@corral/server/cluster';
 import type { Command } from 'commander';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';

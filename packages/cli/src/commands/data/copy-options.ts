@@ -1,8 +1,8 @@
 // Options, source checks and output shared by cp and mv.
 
+import { readVisible } from '@corral/history';
+import type { Goal, LiveNodes } from '@corral/history';
 import { parentPath } from '@corral/protocol';
-import { readVisible } from '@corral/server/history';
-import type { Goal, LiveNodes } from '@corral/server/history';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -1,5 +1,5 @@
-import { planOf } from '@corral/server/history';
 import type { Command } from 'commander';
+import { planOf } from '@corral/history';
 import type { Context } from '../../lib/context.ts';
 import { checkPlaces, destination, source, printResult } from './copy-options.ts';
 import type { CopyFlags } from './copy-options.ts';

@@ -1,7 +1,7 @@
 // corral diff <a> <b>: compares two subtrees, each on a server or in a file, or one subtree at two moments.
 
-import type { Moment } from '@corral/server/moment';
 import type { Command } from 'commander';
+import type { Moment } from '@corral/history';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { reportDifferences, showDifferences } from '../../transfer/differences.ts';

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { readTime } from '@corral/server/moment';
+import { readTime } from '@corral/history';
 import type { Context } from '../../lib/context.ts';
 import { isEphemeral } from '../../nodes/node-kind.ts';
 import { printJson, report, statJson } from '../../lib/output.ts';

@@ -1,7 +1,7 @@
-import { overwrites } from '@corral/server/history';
-import type { Step } from '@corral/server/history';
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { overwrites } from '@corral/history';
+import type { Step } from '@corral/history';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -1,6 +1,6 @@
 import { ZkError } from '@corral/client';
-import { checkMoveSize, planOf, planOfMove, readVisible, totalsOf, unfinishedGoal } from '@corral/server/history';
-import type { Plan } from '@corral/server/history';
+import { checkMoveSize, planOf, planOfMove, readVisible, totalsOf, unfinishedGoal } from '@corral/history';
+import type { Plan } from '@corral/history';
 import type { Command } from 'commander';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';

@@ -1,7 +1,8 @@
 // An in-process member of `corral dev --nodes 3`. It keeps its files and ports across restarts.
 
+import type { FlatSettings } from '@corral/config';
 import { startServer } from '@corral/server';
-import type { FlatSettings, RunningServer } from '@corral/server';
+import type { RunningServer } from '@corral/server';
 
 /** The console URL, with a one-time login token that allows writes. */
 export const consoleUrlOf = ({ adminUrls, server }: RunningServer): string =>

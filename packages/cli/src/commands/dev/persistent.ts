@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { propertyValue } from '@corral/server/text';
+import { propertyValue } from '@corral/platform';
 import { makeDirectories, removeFile, writeAtomically } from '../../lib/atomic-file.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -6,8 +6,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { FlatSettings } from '@corral/config';
 import { startServer } from '@corral/server';
-import type { FlatSettings } from '@corral/server';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { InProcessMember, consoleUrlOf } from './member.ts';
 import type { Member } from './member.ts';
@@ -73,7 +73,7 @@ async function standalone({ port, persist, tls }: PlaygroundOptions, scratch: st
 }
 
 async function keyStoreIn(scratch: string): Promise<FlatSettings> {
-  const { keyStoreOf, localCredentials } = await import('@corral/server/authority');
+  const { keyStoreOf, localCredentials } = await import('@corral/authority');
   const credentials = await localCredentials();
   const keyStore = join(scratch, 'server.pem');
   await writeFile(keyStore, keyStoreOf(credentials), { mode: 0o600 });

@@ -1,6 +1,7 @@
 // Probes the admin ports that the servers report, without a login.
 
-import type { AdminProbe, Port, Report } from '@corral/server/cluster';
+import type { Port } from '@corral/admin-client';
+import type { AdminProbe, Report } from '@corral/doctor';
 import { AdminPorts, briefTimeoutMs } from '../../admin-client/admin-ports.ts';
 import type { Target } from '../../connection/target.ts';
 

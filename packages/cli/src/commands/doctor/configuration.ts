@@ -2,9 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
-import { ConfigError, loadConfig, voteNotes } from '@corral/server';
-import type { LoadedConfig } from '@corral/server';
-import { propertyValue } from '@corral/server/text';
+import { ConfigError, loadConfig } from '@corral/config';
+import type { LoadedConfig } from '@corral/config';
+import { voteNotes } from '@corral/doctor';
+import { propertyValue } from '@corral/platform';
 import { isImageConfig, physical, settingsIn, textOf } from '../../installation/files.ts';
 import { inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
 import type { InspectOptions, Inspected } from '../../installation/inspect.ts';

@@ -1,18 +1,18 @@
 // corral doctor: diagnoses a running ensemble, a configuration or a data directory, and repairs data directories.
 
+import type { Command } from 'commander';
 import {
   describeDiagnosis,
   diagnose,
+  historyFindings,
   repair,
   restoreVote,
   spaceFindings,
   tidyUp,
   treeFindings,
   voteFindings,
-} from '@corral/server';
-import { historyFindings } from '@corral/server/history';
-import type { DataDirectories } from '@corral/server';
-import type { Command } from 'commander';
+} from '@corral/doctor';
+import type { DataDirectories } from '@corral/doctor';
 import type { Context } from '../../lib/context.ts';
 import { reviewFile } from './configuration.ts';
 import { CodedError, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
@@ -85,7 +85,7 @@ export function registerDoctor(program: Command, context: Context): void {
 async function live(globals: GlobalOptions, admin: string | undefined, context: Context): Promise<void> {
   const { examineLive } = await import('./examine.ts');
   const { linesOf, rowsOf } = await import('./rows.ts');
-  const { diagnoseLive } = await import('@corral/server/cluster');
+  const { diagnoseLive } = await import('@corral/doctor');
   const facts = await examineLive(globals, admin, context);
   const checked = diagnoseLive(facts).map((check) => ({
     ...check,

@@ -1,9 +1,11 @@
 // Collects the facts of a running ensemble for `corral doctor`.
 
+import { askServer } from '@corral/admin-client';
+import type { Port } from '@corral/admin-client';
 import { parseAddress } from '@corral/client';
+import { Inquiry, isOpenToAll, laggingMembers, sequencePercent, treeLimits } from '@corral/doctor';
+import type { ClusterStatus, LiveFacts, TreeFacts } from '@corral/doctor';
 import { formatHostPort } from '@corral/protocol';
-import { Inquiry, askServer, isOpenToAll, laggingMembers, sequencePercent, treeLimits } from '@corral/server/cluster';
-import type { ClusterStatus, LiveFacts, Port, TreeFacts } from '@corral/server/cluster';
 import { hasCode } from '../../lib/exit-codes.ts';
 import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';
 import { obstacleFindings } from '../../ensemble/quorum-obstacles.ts';

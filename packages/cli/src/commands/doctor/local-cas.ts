@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { LiveFacts } from '@corral/server/cluster';
+import type { LiveFacts } from '@corral/doctor';
 import { readContexts } from '../../connection/contexts.ts';
 import type { Target } from '../../connection/target.ts';
 import type { Context } from '../../lib/context.ts';
@@ -19,8 +19,8 @@ export async function localCas({ context: name }: Target, context: Context): Pro
 }
 
 async function caIn(dir: string): Promise<LocalCas> {
-  const { hashOfCas, readCertificates } = await import('@corral/server');
-  const { revokedBy } = await import('@corral/server/authority');
+  const { hashOfCas, readCertificates } = await import('@corral/security');
+  const { revokedBy } = await import('@corral/authority');
   const { CaDirectory, readPem } = await import('../security/ca-directory.ts');
   const { caFile, crlFile } = new CaDirectory(dir);
   try {

@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { dataDirHolder } from '@corral/server';
-import type { Config, LoadedConfig } from '@corral/server';
-import { refusalIn } from '@corral/server/cluster';
-import type { User } from '@corral/server/platform';
+import { refusalIn } from '@corral/admin-client';
+import type { Config, LoadedConfig } from '@corral/config';
+import type { User } from '@corral/platform';
+import { dataDirHolder } from '@corral/storage';
 import { askSrvr, portOf } from '../../admin-client/local-server.ts';
 import { apacheOn, runningOn } from '../../installation/inspect.ts';
 import { attempt, processesOf, zooKeeperProcesses } from '../../installation/java-process.ts';

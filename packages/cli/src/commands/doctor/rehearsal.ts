@@ -2,10 +2,12 @@
 // obstacles; this file leaves out those that go away with the old server.
 
 import { readlinkSync } from 'node:fs';
-import { ConfigError, loadConfig, portFailures, rehearseStart } from '@corral/server';
-import type { LoadedConfig, PortFailure, RehearsedData } from '@corral/server';
-import { canActAs, describeProcess } from '@corral/server/platform';
-import type { User } from '@corral/server/platform';
+import { ConfigError, loadConfig } from '@corral/config';
+import type { LoadedConfig } from '@corral/config';
+import { canActAs, describeProcess } from '@corral/platform';
+import type { User } from '@corral/platform';
+import { portFailures, rehearseStart } from '@corral/server/command';
+import type { PortFailure, RehearsedData } from '@corral/server/command';
 import { portOf } from '../../admin-client/local-server.ts';
 import { locate, physical } from '../../installation/files.ts';
 import { ownedDir, ownerOf } from '../../installation/inspect.ts';

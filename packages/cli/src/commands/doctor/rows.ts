@@ -1,7 +1,7 @@
 // The output of `corral doctor` for a running ensemble.
 
-import { grouped } from '@corral/server/cluster';
-import type { Checked, Finding } from '@corral/server/cluster';
+import { grouped } from '@corral/doctor';
+import type { Checked, Finding } from '@corral/doctor';
 import type { colorsFor } from '../../lib/verb.ts';
 
 type Row = Pick<Finding, 'level' | 'text' | 'advice'> & Pick<Checked, 'check'> & Required<Pick<Finding, 'outcome'>>;

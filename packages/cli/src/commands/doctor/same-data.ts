@@ -4,7 +4,8 @@
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Config, LoadedConfig, RehearsedData } from '@corral/server';
+import type { Config, LoadedConfig } from '@corral/config';
+import type { RehearsedData } from '@corral/server/command';
 import { attempt, openFilesOf } from '../../installation/java-process.ts';
 import { ask } from './old-server.ts';
 import type { OldServer } from './old-server.ts';

@@ -1,7 +1,7 @@
 // Finds the harm that a switch from a serving ZooKeeper would do. The server itself starts in all of these cases.
 
 import { isIP } from 'node:net';
-import type { Config, JavaOption, LoadedConfig } from '@corral/server';
+import type { Config, JavaOption, LoadedConfig } from '@corral/config';
 import { apacheOn, binDirBeside } from '../../installation/inspect.ts';
 import type { Inspected } from '../../installation/inspect.ts';
 import { propertiesOf } from '../../installation/java-options.ts';

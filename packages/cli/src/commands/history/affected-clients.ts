@@ -1,8 +1,8 @@
 // Finds the live clients that a delete has affected. No restore brings back their ephemeral nodes and watches.
 
+import { hexOf, objectsIn, textOf } from '@corral/admin-client';
+import { findLostEphemerals } from '@corral/history';
 import { formatSessionId, formatZxid, labelJson, withSuperuserNamed } from '@corral/protocol';
-import { hexOf, objectsIn, textOf } from '@corral/server/cluster';
-import { findLostEphemerals } from '@corral/server/history';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { failureLines } from '../../admin-client/failures.ts';
 import type { Result } from '../../admin-client/failures.ts';

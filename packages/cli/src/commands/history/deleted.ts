@@ -1,9 +1,8 @@
 // The output of `corral history --deleted`.
 
+import { DeleteLog, deletionsIn, gapJson, zxidAt, zxidSince } from '@corral/history';
+import type { Deletion, DeletionFilter, Moment } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { DeleteLog, deletionsIn, gapJson, zxidAt, zxidSince } from '@corral/server/history';
-import type { Deletion, DeletionFilter } from '@corral/server/history';
-import type { Moment } from '@corral/server/moment';
 import { report } from '../../lib/output.ts';
 import { counted, line, lines } from '../../lib/verb.ts';
 import { failOnGaps } from './listing.ts';

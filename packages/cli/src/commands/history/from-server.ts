@@ -1,12 +1,14 @@
 // Reads the history of running servers with the admin commands `stored_snapshots` and `txn_log`. Committed transactions
 // are the same on all members, so what one lacks is read from another.
 
+import { objectsIn } from '@corral/admin-client';
 import { isEpochStart, logHeaderBytes } from '@corral/core/storage';
+import { failsTrial, missingText } from '@corral/history';
+import type { Archive } from '@corral/history';
 import { ProtocolError, formatZxid, isSafeZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { objectsIn } from '@corral/server/cluster';
-import { failsTrial, missingText, runsIn } from '@corral/server/history';
-import type { Archive, ClientLabels, LogPiece, Selection } from '@corral/server/history';
+import { runsIn } from '@corral/storage';
+import type { ClientLabels, LogPiece, Selection } from '@corral/storage';
 import type { Admin, AdminPorts } from '../../admin-client/admin-ports.ts';
 import { AdminError, allFailedError } from '../../admin-client/failures.ts';
 import type { Failure } from '../../admin-client/failures.ts';

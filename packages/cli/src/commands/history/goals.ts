@@ -1,7 +1,7 @@
 // Reads the goal of `corral undo` or `corral restore` from the history. revert.ts plans and applies it.
 
+import { commonAncestor, restoreGoal, undoGoal, zxidAt } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { commonAncestor, restoreGoal, undoGoal, zxidAt } from '@corral/server/history';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { withConnection } from '../../connection/advice.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -1,9 +1,8 @@
 // The output of `corral history`, oldest first.
 
+import { changesScope, gapJson, observed, replay, zxidSince } from '@corral/history';
+import type { Gap, Moment, Revision } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { changesScope, gapJson, observed, replay, zxidSince } from '@corral/server/history';
-import type { Gap, Revision } from '@corral/server/history';
-import type { Moment } from '@corral/server/moment';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { colorsFor, counted, line, lines } from '../../lib/verb.ts';

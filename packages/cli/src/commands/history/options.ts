@@ -1,8 +1,8 @@
 // The options that select a source of history and a moment in it. The replay code is loaded only when they are used.
 
-import type { Moment } from '@corral/server/moment';
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import type { Moment } from '@corral/history';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -2,10 +2,9 @@
 
 import type { Stat } from '@corral/client';
 import { AccessRules, accessPath } from '@corral/core';
+import { nodeAt, pathsFrom, subtreeScope, treeAt, zxidAt } from '@corral/history';
+import type { Archive, Moment, Tree } from '@corral/history';
 import { JuteReader, JuteWriter, baseName, formatZxid, records } from '@corral/protocol';
-import { nodeAt, pathsFrom, subtreeScope, treeAt, zxidAt } from '@corral/server/history';
-import type { Archive, Tree } from '@corral/server/history';
-import type { Moment } from '@corral/server/moment';
 import { CodedError, UsageError } from '../../lib/exit-codes.ts';
 import { checkNodeCount } from '../../nodes/capacity.ts';
 import { below, isSystemPath } from '../../nodes/subtree.ts';

@@ -1,8 +1,8 @@
 // Formats the steps of an undo or restore so that they fit on a screen.
 
+import { outlineOf } from '@corral/history';
+import type { Branch, Plan, Step } from '@corral/history';
 import { baseName } from '@corral/protocol';
-import { outlineOf } from '@corral/server/history';
-import type { Branch, Plan, Step } from '@corral/server/history';
 import type { Colors } from '../../lib/verb.ts';
 import type { Chroot } from './source.ts';
 import { changeLines } from './values.ts';

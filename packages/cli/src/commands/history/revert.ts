@@ -1,9 +1,8 @@
 // Shows the plan of an undo or restore, and applies it after confirmation.
 
+import { HistoryError, OtherReadersError, counterDoubt, planOf, readLive, totalsOf } from '@corral/history';
+import type { Checked, CounterOptions, CounterSearch, Goal, LiveNodes, Moment, Plan, Skipped } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { HistoryError, OtherReadersError, counterDoubt, planOf, readLive, totalsOf } from '@corral/server/history';
-import type { Checked, CounterOptions, CounterSearch, Goal, LiveNodes, Plan, Skipped } from '@corral/server/history';
-import type { Moment } from '@corral/server/moment';
 import { withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -1,9 +1,9 @@
 // Refuses to apply the history of one ensemble to another. ZooKeeper's protocol has no ensemble id, so this compares
 // the zxids and times at which nodes were written.
 
+import { HistoryError, subtreeScope, treeAt } from '@corral/history';
+import type { Archive, Goal, LiveNodes } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { HistoryError, subtreeScope, treeAt } from '@corral/server/history';
-import type { Archive, Goal, LiveNodes } from '@corral/server/history';
 import type { Task } from '../../connection/with-client.ts';
 import { advising, hasCode } from '../../lib/exit-codes.ts';
 import { statOf } from './past-reads.ts';

@@ -3,10 +3,12 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { keptDirs, logFilesIn, snapshotsIn } from '@corral/core/storage';
+import { HistoryError, directoryArchive, observed } from '@corral/history';
+import type { Archive } from '@corral/history';
+import { hardMemoryLimit } from '@corral/platform';
 import { pathProblem } from '@corral/protocol';
-import { HistoryError, directoryArchive, labelsInDirectory, observed } from '@corral/server/history';
-import type { Archive, ClientLabels } from '@corral/server/history';
-import { hardMemoryLimit } from '@corral/server/platform';
+import { labelsInDirectory } from '@corral/storage';
+import type { ClientLabels } from '@corral/storage';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { linesOf } from '../../admin-client/failures.ts';
 import { commandText, connectionFlags } from '../../connection/advice.ts';

@@ -1,8 +1,9 @@
 // Formats the nodes, changes and clients of a history, as text and as JSON.
 
 import type { Acl } from '@corral/client';
+import type { NodeState, Step, TxnInfo } from '@corral/history';
 import { formatSessionId, formatZxid, labelText } from '@corral/protocol';
-import type { ClientLabels, NodeState, Step, TxnInfo } from '@corral/server/history';
+import type { ClientLabels } from '@corral/storage';
 import { dataDiff } from '../../lib/data-diff.ts';
 import { dataJson } from '../../lib/output.ts';
 import type { Colors } from '../../lib/verb.ts';

@@ -1,7 +1,7 @@
 // The README.txt that `corral init` writes: installation steps, with commands to copy.
 
+import { count, quorumFacts, survivesWords } from '@corral/doctor';
 import { formatHostPort, zxidZero } from '@corral/protocol';
-import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
 import { commandIn } from './machine.ts';
 import type { Plan } from './plan.ts';
 import { shellQuote } from '../../lib/shell-quote.ts';

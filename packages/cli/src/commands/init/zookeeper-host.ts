@@ -3,8 +3,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { ConfigError, loadConfig, lookUpOwnHost, reviewConfig, reviewSetting } from '@corral/server';
-import type { LoadedConfig } from '@corral/server';
+import { ConfigError, loadConfig } from '@corral/config';
+import type { LoadedConfig } from '@corral/config';
+import { lookUpOwnHost, reviewConfig, reviewSetting } from '@corral/doctor';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { changedDefaults } from '../migrate/defaults.ts';
 import { settingsIn } from '../../installation/files.ts';

@@ -1,8 +1,8 @@
 // Computes the next reconfiguration toward the chart's member list. Used by the hooks and by the pods.
 
+import type { Change } from '@corral/doctor';
 import { formatMember } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
-import type { Change } from '@corral/server/cluster';
 import { hostOf, podOf } from './mounted.ts';
 import type { AskPeer } from './peers.ts';
 import type { PodView } from './termination.ts';

@@ -1,5 +1,5 @@
-import { loadConfig } from '@corral/server';
 import { expect, test } from 'vitest';
+import { loadConfig } from '@corral/config';
 import { configuredPod, runSupervised } from './supervised-server.ts';
 
 function podWith(setting: string, size = 3) {

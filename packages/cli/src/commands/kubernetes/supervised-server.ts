@@ -1,8 +1,9 @@
 // `corral server` with POD_STATE_PORT, as in the manifest of `corral init`: the chart's supervisor for an ordinary zoo.cfg.
 
+import { ConfigError, loadConfig } from '@corral/config';
+import type { LoadedConfig } from '@corral/config';
 import type { Member } from '@corral/protocol';
-import { ConfigError, loadConfig, runServer } from '@corral/server';
-import type { LoadedConfig } from '@corral/server';
+import { runServer } from '@corral/server/command';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, exitCodes } from '../../lib/exit-codes.ts';
 import { statePortOf } from './peers.ts';

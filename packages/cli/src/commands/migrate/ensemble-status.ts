@@ -1,10 +1,11 @@
 // Collects the state of a running ensemble for `corral migrate`. It opens sessions but changes no node.
 
+import { askServer, isCorral } from '@corral/admin-client';
+import type { Port } from '@corral/admin-client';
 import { parseAddress } from '@corral/client';
 import { accessPath, isKeyedId } from '@corral/core';
+import type { ClusterStatus, MemberStatus } from '@corral/doctor';
 import type { SessionId } from '@corral/protocol';
-import { askServer, isCorral } from '@corral/server/cluster';
-import type { ClusterStatus, MemberStatus, Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { adminAddresses } from '../../admin-client/servers.ts';

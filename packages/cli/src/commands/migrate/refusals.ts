@@ -1,8 +1,8 @@
 // Writes and clients that Corral would refuse after the next step, judged by what the members report.
 
 import { nodeBytes } from '@corral/core';
+import { reviewTreeSize } from '@corral/doctor';
 import { byteText } from '@corral/protocol';
-import { reviewTreeSize } from '@corral/server';
 import type { Findings } from '../../installation/review.ts';
 import { addedLogins } from '../doctor/switch.ts';
 import type { Member } from './ensemble-status.ts';

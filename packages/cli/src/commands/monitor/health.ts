@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { Config } from '@corral/server';
+import type { Config } from '@corral/config';
 import { formatHostPort } from '@corral/protocol';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
@@ -48,7 +48,7 @@ async function configOf(file: string | undefined, context: Context): Promise<Con
   // A server that was started in another way may be healthy although `corral server` would refuse.
   const own = { env: context.env, cwd: process.cwd() };
   const env = file === undefined ? await plainServerEnv(file, own).catch(() => own.env) : own.env;
-  const { ConfigError, loadConfig } = await import('@corral/server');
+  const { ConfigError, loadConfig } = await import('@corral/config');
   try {
     return loadConfig({ argv: file === undefined ? [] : [file], env, cwd: process.cwd() }).config;
   } catch (error) {
@@ -58,7 +58,7 @@ async function configOf(file: string | undefined, context: Context): Promise<Con
 
 async function ask(config: Config, anyAnswerWillDo: boolean, timeoutMs: number): Promise<Health> {
   const { askSrvr, portOf } = await import('../../admin-client/local-server.ts');
-  const { reasonOf, refusalIn } = await import('@corral/server/cluster');
+  const { reasonOf, refusalIn } = await import('@corral/admin-client');
   const { host, port } = portOf(config);
   try {
     const answer = await askSrvr(config, timeoutMs);

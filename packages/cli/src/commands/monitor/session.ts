@@ -1,9 +1,9 @@
+import { refusalIn } from '@corral/admin-client';
+import type { AdminResult } from '@corral/admin-client';
 import { endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { SessionView } from '@corral/api';
 import type { Command } from 'commander';
 import { formatHostPort } from '@corral/protocol';
-import { refusalIn } from '@corral/server/cluster';
-import type { AdminResult } from '@corral/server/cluster';
 import { answeringFirst } from '../../admin-client/any-port.ts';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Admin } from '../../admin-client/admin-ports.ts';

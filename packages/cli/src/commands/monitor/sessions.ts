@@ -1,5 +1,5 @@
+import { fourLetterWord, isCorral } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
-import { fourLetterWord, isCorral } from '@corral/server/cluster';
 import type { Command } from 'commander';
 import { connectionsOf } from '../../admin-client/connections.ts';
 import type { Connection } from '../../admin-client/connections.ts';

@@ -1,6 +1,6 @@
 // corral top servers. Rates and times are those between two samples, because a server counts from its start.
 
-import { fourLetterWord } from '@corral/server/cluster';
+import { fourLetterWord } from '@corral/admin-client';
 import { formatHostPort } from '@corral/protocol';
 import type { Endpoint } from '@corral/client';
 import { fieldsOf } from '../../admin-client/four-letter.ts';

@@ -1,9 +1,9 @@
 // corral watchers --by session. Only Corral's HTTP API counts all kinds of watches; wchc, like wchp, lists data watches.
 
+import { objectsIn } from '@corral/admin-client';
+import type { AdminPort, Answer } from '@corral/admin-client';
 import { routes } from '@corral/api';
 import { formatHostPort } from '@corral/protocol';
-import { objectsIn } from '@corral/server/cluster';
-import type { AdminPort, Answer } from '@corral/server/cluster';
 import { askWord, reportAnswers } from '../../admin-client/four-letter.ts';
 import type { WordAnswer } from '../../admin-client/four-letter.ts';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';

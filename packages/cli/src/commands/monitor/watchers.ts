@@ -1,9 +1,9 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { hexOf, isHiddenName, objectsIn } from '@corral/admin-client';
+import type { Answer } from '@corral/admin-client';
+import { escapeControls } from '@corral/platform';
 import { splitWords } from '@corral/protocol';
-import { hexOf, isHiddenName, objectsIn } from '@corral/server/cluster';
-import type { Answer } from '@corral/server/cluster';
-import { escapeControls } from '@corral/server/text';
 import type { Context } from '../../lib/context.ts';
 import { warn } from '../../lib/user-input.ts';
 import { examples, lines } from '../../lib/verb.ts';

@@ -157,7 +157,7 @@ interface HashFlags {
 }
 
 async function hashOf(javaName: string): Promise<string> {
-  const { reviewSetting } = await import('@corral/server');
+  const { reviewSetting } = await import('@corral/doctor');
   const { value, reason } = reviewSetting('cfg', 'DigestAuthenticationProvider.digestAlg', javaName);
   if (reason !== null) throw new UsageError(`--algorithm ${javaName}: ${reason}`);
   return value;

@@ -3,9 +3,9 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { readCertificates, subjectOf } from '@corral/server';
-import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@corral/server/authority';
-import type { CertificateRequest, Credentials } from '@corral/server/authority';
+import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@corral/authority';
+import type { CertificateRequest, Credentials } from '@corral/authority';
+import { readCertificates, subjectOf } from '@corral/security';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { decodePem } from '../../lib/user-input.ts';
 import { appendToFile, makeDirectories, removeFile, writeAtomically } from '../../lib/atomic-file.ts';

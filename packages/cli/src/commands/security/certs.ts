@@ -3,9 +3,9 @@
 import type { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { daysUntil, hostsOf, readCertificates, subjectOf, warningDays } from '@corral/server';
-import type { CertificateRequest } from '@corral/server/authority';
 import type { Command } from 'commander';
+import type { CertificateRequest } from '@corral/authority';
+import { daysUntil, hostsOf, readCertificates, subjectOf, warningDays } from '@corral/security';
 import type { CaDirectory } from './ca-directory.ts';
 import type { Outcome } from './copies.ts';
 import type { Context } from '../../lib/context.ts';

@@ -3,8 +3,8 @@
 
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { subjectOf } from '@corral/server';
-import { revokedBy } from '@corral/server/authority';
+import { revokedBy } from '@corral/authority';
+import { subjectOf } from '@corral/security';
 import { readPem } from './ca-directory.ts';
 import type { CaDirectory } from './ca-directory.ts';
 

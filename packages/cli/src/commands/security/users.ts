@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { trim } from '@corral/protocol';
-import { readUsersFile, usersFileLine } from '@corral/server';
+import { readUsersFile, usersFileLine } from '@corral/security';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isSea } from 'node:sea';
-import { acceptsStopRequests, describeProcess, isWindows } from '@corral/server/platform';
+import { acceptsStopRequests, describeProcess, isWindows } from '@corral/platform';
 
 export interface Launched {
   /** Null while the process is running. */

@@ -1,7 +1,7 @@
 // corral server [verb] [zoo.cfg] [-Dname=value ...]. main.ts loads it directly, without the rest of the CLI. The verbs
 // of zkServer.sh load on demand.
 
-import { runServer } from '@corral/server';
+import { runServer } from '@corral/server/command';
 import { plainServerEnv } from '../../installation/plain-server.ts';
 import { UsageError, exitCodes } from '../../lib/exit-codes.ts';
 import { configArgument } from './config-argument.ts';

@@ -1,8 +1,8 @@
 // corral import-zk <dataDir> <to>: copies the data of a stopped ZooKeeper. The source is never modified.
 
-import { isUnused, planImport, runImport } from '@corral/server';
-import type { DataDirectories } from '@corral/server';
-import { propertyValue } from '@corral/server/text';
+import { isUnused, planImport, runImport } from '@corral/doctor';
+import type { DataDirectories } from '@corral/doctor';
+import { propertyValue } from '@corral/platform';
 import { formatZxid } from '@corral/protocol';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';

@@ -1,7 +1,8 @@
 import { readTxnPayload } from '@corral/core';
 import type { LogRecord } from '@corral/core';
+import { describeLogEnd, inspectLog, isSoundEnd, logScanner } from '@corral/doctor';
 import { ProtocolError, formatZxid } from '@corral/protocol';
-import { NodeFiles, describeLogEnd, inspectLog, isSoundEnd, logScanner } from '@corral/server';
+import { NodeFiles } from '@corral/storage';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { ProblemsFound } from '../../lib/exit-codes.ts';

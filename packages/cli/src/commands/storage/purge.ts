@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { isSetAside } from '@corral/core';
-import { NodeFiles, Purger } from '@corral/server';
+import { NodeFiles, Purger } from '@corral/storage';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';

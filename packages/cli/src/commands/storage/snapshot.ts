@@ -1,8 +1,9 @@
 import { formatHostPort, formatSessionId, formatZxid } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import type { SnapshotNode } from '@corral/core';
-import { NodeFiles, inspectSnapshot } from '@corral/server';
-import type { SnapshotFacts } from '@corral/server';
+import { inspectSnapshot } from '@corral/doctor';
+import type { SnapshotFacts } from '@corral/doctor';
+import { NodeFiles } from '@corral/storage';
 import type { Admin, AdminPorts } from '../../admin-client/admin-ports.ts';
 import type { Failure } from '../../admin-client/failures.ts';
 import type { Saved } from '../../admin-client/snapshots.ts';

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Context } from '../../lib/context.ts';
 import { run } from '../../run.ts';
 
-const golden = fileURLToPath(new URL('../../../../server/test-data/golden', import.meta.url));
+const golden = fileURLToPath(new URL('../../../../storage/test-data/golden', import.meta.url));
 let dir: string;
 beforeEach(() => {
   dir = fs.mkdtempSync(path.join(tmpdir(), 'corral-cli-'));

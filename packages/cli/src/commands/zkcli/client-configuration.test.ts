@@ -1,4 +1,3 @@
-import '@corral/server'; // loaded on demand, which would count against the timeout of the first test
 import { expect, it } from 'vitest';
 import type { Context } from '../../lib/context.ts';
 import { clientTls } from './client-configuration.ts';

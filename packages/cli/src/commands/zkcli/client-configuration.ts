@@ -1,7 +1,7 @@
 // The properties of a Java client: those of the installation, then the file of -client-configuration.
 
 import type { ConnectionOptions } from 'node:tls';
-import { EncodingError, decodeText } from '@corral/server/text';
+import { EncodingError, decodeText } from '@corral/platform';
 import { ShellError } from '@corral/shell';
 import { binDirOf } from '../../installation/files.ts';
 import { readInstallation } from '../../installation/installation.ts';
@@ -44,7 +44,8 @@ export async function clientTls(
 ): Promise<ConnectionOptions | undefined> {
   const all = options.filter(({ text }) => /^-Dzookeeper\.(ssl|client)\./.test(text));
   if (path === undefined && all.length === 0) return undefined;
-  const { ConfigError, javaClientTls } = await import('@corral/server');
+  const { ConfigError } = await import('@corral/config');
+  const { javaClientTls } = await import('@corral/security');
   try {
     const file = path === undefined ? '' : decodeText(path, await context.readFile(path), 'latin1');
     // The other variables also configure the server, so their key stores do not suggest that this client wants TLS.

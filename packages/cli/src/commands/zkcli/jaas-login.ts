@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { digestMd5 } from '@corral/client';
 import type { SaslMechanism } from '@corral/client';
+import { decodeText } from '@corral/platform';
 import { trim } from '@corral/protocol';
-import { decodeText } from '@corral/server/text';
 import type { Installation } from '../../installation/installation.ts';
 import { propertiesOf } from '../../installation/java-options.ts';
 import type { Context, Env } from '../../lib/context.ts';
@@ -26,7 +26,7 @@ export async function jaasLogin(
   const system = propertiesOf(applied);
   if (!system.has('java.security.auth.login.config')) return imageLogin(env);
   const file = path === undefined ? '' : decodeText(path, await context.readFile(path), 'latin1');
-  const { javaClientLogin } = await import('@corral/server');
+  const { javaClientLogin } = await import('@corral/security');
   try {
     const login = javaClientLogin(system, file);
     if (login === undefined) return {};

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { SaslMechanism } from '@corral/client';
 import { Initiator, KerberosHelper, withHost } from '@corral/kerberos';
 import type { Credentials } from '@corral/kerberos';
-import type { JavaKerberosLogin } from '@corral/server';
+import type { JavaKerberosLogin } from '@corral/security';
 import type { Env } from '../../lib/context.ts';
 
 /** Obtains the ticket-granting ticket, as Java does before it connects. Throws if there is none. */

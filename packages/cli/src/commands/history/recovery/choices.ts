@@ -1,9 +1,8 @@
 // Turns a choice of deletes into the options of `corral restore`, and those into a command.
 
+import { rangeText } from '@corral/history';
+import type { LeftOut, Moment } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { rangeText } from '@corral/server/history';
-import type { LeftOut } from '@corral/server/history';
-import type { Moment } from '@corral/server/moment';
 import { UsageError } from '../../../lib/exit-codes.ts';
 import type { RevertFlags } from '../revert.ts';
 import { Chroot, suggested } from '../source.ts';

@@ -1,8 +1,8 @@
 // `corral restore` without --at. In doubt it asks in a terminal, and elsewhere prints a command for each answer.
 
+import { HistoryError, listText, recoveryOf, zxidSince } from '@corral/history';
+import type { Recovery } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
-import { HistoryError, listText, recoveryOf, zxidSince } from '@corral/server/history';
-import type { Recovery } from '@corral/server/history';
 import { UsageError, advising } from '../../../lib/exit-codes.ts';
 import { linesOf } from '../../../lib/lines.ts';
 import { serverText } from '../../../lib/server-text.ts';

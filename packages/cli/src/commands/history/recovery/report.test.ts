@@ -1,5 +1,5 @@
-import type { Recovery } from '@corral/server/history';
 import { expect, it } from 'vitest';
+import type { Recovery } from '@corral/history';
 import type { History } from '../source.ts';
 import type { Restoring } from './choices.ts';
 import { RecoveryReport } from './report.ts';

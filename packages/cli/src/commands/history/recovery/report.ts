@@ -1,8 +1,8 @@
 // Tells which deletes a restore reverts, and shows the others as a timeline with the commands that choose them.
 
+import { nodesIn, rangeText } from '@corral/history';
+import type { LeftOut, Recovery } from '@corral/history';
 import { labelText } from '@corral/protocol';
-import { nodesIn, rangeText } from '@corral/server/history';
-import type { LeftOut, Recovery } from '@corral/server/history';
 import { counted } from '../../../lib/verb.ts';
 import { shortList } from '../plan-text.ts';
 import { loginReminder } from '../../../connection/advice.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { run } from '@corral/cli';
-import { readCertificates, subjectOf } from '@corral/server';
-import { isRevoked } from '@corral/server/authority';
+import { readCertificates, subjectOf } from '@corral/security';
+import { isRevoked } from '@corral/authority';
 
 for (const certificate of readCertificates({ file: 'certs/issued.pem' }))
   console.log(

@@ -1,0 +1,34 @@
+// Checks of an ensemble, a configuration and a data directory, and the repair of one.
+
+export { reviewKerberos } from './config/review-kerberos.ts';
+export { lookUpOwnHost, reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config/review.ts';
+export type { Reviewed, ReviewedSetting } from './config/review.ts';
+export { repair, tidyUp } from './data/doctor-repair.ts';
+export { reviewMeasured, reviewTreeSize, treeFindings } from './data/doctor-tree.ts';
+export { voteFindings, voteNotes } from './data/doctor-vote.ts';
+export { describeDiagnosis, diagnose, spaceFindings } from './data/doctor.ts';
+export type { DataDirectories, Diagnosis } from './data/doctor.ts';
+export { FrozenFiles } from './data/frozen-files.ts';
+export { historyFindings } from './data/history-findings.ts';
+export { isUnused, planImport, runImport } from './data/import.ts';
+export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './data/inspect.ts';
+export type { SnapshotFacts } from './data/inspect.ts';
+export { OutlineState, TooLarge } from './data/outline-state.ts';
+export { planVote, restoreVote } from './data/restore-vote.ts';
+export type { PlannedVote, VoteTerms } from './data/restore-vote.ts';
+export { listed, preview, previewJson, reconfigAdvice, withSilentJoiners } from './ensemble/change.ts';
+export type { Change, Preview } from './ensemble/change.ts';
+export { diagnoseLive, outcomeOf } from './ensemble/checks.ts';
+export type { Checked } from './ensemble/checks.ts';
+export { catchUpMs, grouped, treeLimits } from './ensemble/diagnosis/facts.ts';
+export type { AdminProbe, Finding, LiveFacts, Report, TreeFacts } from './ensemble/diagnosis/facts.ts';
+export { Inquiry, addressesOf, laggingMembers } from './ensemble/diagnosis/inquiry.ts';
+export { reportOf, withoutNamespaces } from './ensemble/diagnosis/report.ts';
+export { sequencePercent } from './ensemble/diagnosis/resources.ts';
+export { isOpenToAll } from './ensemble/diagnosis/security.ts';
+export { clientEndpoint, clusterStatus, nameOf } from './ensemble/members.ts';
+export type { ClusterStatus, MemberStatus, Seen } from './ensemble/members.ts';
+export { count, isQuorum, observersOf, quorumFacts, survivesWords } from './ensemble/quorum.ts';
+export { RollCall, roundMs } from './ensemble/roll-call.ts';
+export type { Reply } from './ensemble/roll-call.ts';
+export { verdictOf } from './ensemble/verdict.ts';

@@ -1,0 +1,46 @@
+// The only place that sets V8's flags (decision 40). They are process-wide, so an embedded server never does.
+
+import { setFlagsFromString } from 'node:v8';
+import { smallMemoryBytes } from '@corral/config';
+import { hasNodeOption } from '@corral/platform';
+import { usesInternals } from '../net/internals.ts';
+
+// V8 has read --max-semi-space-size before any script runs, so only the growth towards it can be chosen.
+const heaps = {
+  small: { old: '--heap-growing-percent=30', young: '--semi-space-growth-factor=1' },
+  // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak. And it keeps the
+  // code of an election while that is unused, because V8 would compile it again while writes wait.
+  large: { old: '--no-flush-bytecode', young: '--semi-space-growth-factor=64' },
+} as const;
+
+type Heap = keyof typeof heaps;
+
+let areSet = false;
+
+/** V8 keeps the heap small by itself, but only if it sees the limit. */
+export const heapFor = (memoryBytes: number): Heap => (memoryBytes <= smallMemoryBytes ? 'small' : 'large');
+
+/** Call it before data is loaded or a thread starts. Later calls do nothing: Node warns that a change can crash. */
+export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
+  if (areSet) return;
+  areSet = true;
+  if (!usesInternals()) return;
+  const { old, young } = heaps[heap];
+  const isYoungChosen = hasNodeOption(/semi[-_]space/, env);
+  // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
+  // in the old generation. That costs a tenth of the throughput.
+  setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
+}
+
+let isCompiled = false;
+
+/**
+ * Has V8 compile every function that `load` imports. It would otherwise compile each at its first call, and a failover
+ * makes hundreds of those while writes wait. Call it before a thread starts.
+ */
+export function compiledAhead<T>(load: () => Promise<T>): Promise<T> {
+  if (isCompiled || !usesInternals()) return load();
+  isCompiled = true;
+  setFlagsFromString('--no-lazy');
+  return load().finally(() => setFlagsFromString('--lazy'));
+}
