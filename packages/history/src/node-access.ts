@@ -1,6 +1,8 @@
 // The access policy for data that bypasses the pipeline: history, logs, four-letter words and metrics. A caller sees a
 // value if it could read the node then and can read it now, and a name if that holds for all ancestors. A deleted node
 // keeps its last ACL. Subclasses say where the present tree and the last ACLs come from.
+//
+// The present ACL alone would expose a deleted secret to a client that recreates its path.
 
 import { accessPath } from '@corral/core/storage';
 import type { AccessRules, EngineView, Identity } from '@corral/core';

@@ -1,5 +1,7 @@
 // Shares a thread between ordinary requests and bulk work, such as a snapshot or a burst of reconnects. Bulk work runs in
 // short slices. While requests arrive, it also pauses between them, because a write passes the event loop several times.
+//
+// The share grows where a pause would do harm, as before a waiting session could expire.
 
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';

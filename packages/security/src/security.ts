@@ -1,4 +1,7 @@
 // Holds the keys, certificates and users of a server. They are loaded at startup and reloaded when their files change.
+//
+// A reload ends a connection only on proof of a revocation or a removed user. A dropped CA or a new password is also
+// the last step of a rotation, which must not cost sessions.
 
 import {
   adminAcceptsClients,

@@ -1,5 +1,8 @@
 // Propagates hot setting changes to the components that cache a value. Those that read `settings.config` on each use
 // need no entry here.
+//
+// Changes stay in one server's memory. In a znode they would need a quorum, and a bad value would survive every
+// restart.
 
 import { changesText } from '@corral/config';
 import type { LiveSettings } from '@corral/config';

@@ -1,5 +1,8 @@
 // A transaction log file that is open for writing. Space is preallocated with zeros, so that a synchronous write
 // changes no metadata. Preallocation runs in the background, always past the end of the data.
+//
+// One append is in flight, and records that arrive meanwhile form the next. Concurrent appends could leave a hole after
+// a crash, and a timer would delay every write under light load.
 
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';

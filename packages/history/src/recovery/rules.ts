@@ -1,5 +1,5 @@
 // The rules by which a restore takes a delete or asks for one. Scripts depend on them, so a change is a breaking one.
-// docs/reference/restore.md lists the same cases.
+// docs/reference/restore.md summarizes them.
 
 import { doubtsAbout, isBulk, isNear, isUnreverted, nearMs, seemsUnfinished } from './doubts.ts';
 import type { Doubt } from './doubts.ts';

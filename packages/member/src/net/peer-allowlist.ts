@@ -1,5 +1,7 @@
 // The addresses that may connect to the quorum and election ports: those of the members, plus quorum.allowedAddresses.
 // Checked before TLS and SASL; without them it is the only check.
+//
+// The members need no entry, because a forgotten one would lock a member out.
 
 import { isIP } from 'node:net';
 import type { BlockList } from 'node:net';

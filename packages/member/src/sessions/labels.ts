@@ -1,5 +1,8 @@
 // Records who this server's clients are. A connection gets a label (name, address, identities)
 // when it sends a name, writes, or stays open for a second, so a short anonymous session costs nothing.
+//
+// Labels stay beside the log, so that no session costs a write and Apache's formats do not change. A crash can lose the
+// latest.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InputBody, LabelProbe, LabelSource, Txn, TxnHeader } from '@corral/core';

@@ -1,5 +1,7 @@
 // Selects the requests to trace. All members sample the same writes without coordination, because the choice depends
 // only on the zxid, the xid and the leader's timestamp.
+//
+// A packet with a trace context would stop at an Apache leader.
 
 import type { AppliedWrite, Caller } from '@corral/core';
 import { parseTraceparent, traceContext } from '@corral/protocol';

@@ -1,5 +1,7 @@
 // A ZooKeeper session shared by HTTP callers with the same identities. It connects lazily, resumes after a leader
 // change, and closes when idle.
+//
+// As an ordinary client, the API needs no permissions, ordering or auditing of its own.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '@corral/api';
