@@ -274,7 +274,7 @@ module.exports = {
     },
     ...packageRules,
     ...layerRules,
-    coreRule('zab', 'Zab treats a transaction as bytes with a zxid', ['contract/(effects|probe)\\.ts$']),
+    coreRule('zab', 'Zab treats a transaction as bytes with a zxid', ['contract/(clients|effects|probe)\\.ts$']),
     coreRule('tree', 'the tree uses only the record types of the log', ['log/(txn|snapshot-node)\\.ts$']),
     ...['log', 'sessions', 'watches'].map((folder) => coreRule(folder, 'this folder is self-contained', [])),
     coreRule('threads', 'client threads forward bytes and cache reads', ['contract/effects\\.ts$', 'tree/']),

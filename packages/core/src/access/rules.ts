@@ -21,7 +21,7 @@ interface Branch {
   readonly children: Map<string, Branch>;
 }
 
-interface Caller {
+interface Principal {
   readonly isSuper: boolean;
   readonly roles: ReadonlySet<string>;
   readonly verdicts: Map<Branch, Verdict>;
@@ -35,7 +35,7 @@ export class AccessRules {
   readonly #rolesByName = new Map<string, string[]>();
   readonly #patterns: { readonly pattern: string; readonly role: string }[] = [];
   /** Each caller's roles, cached by identity list. That is safe because the lists are immutable. */
-  readonly #callers = new WeakMap<readonly Identity[], Caller>();
+  readonly #callers = new WeakMap<readonly Identity[], Principal>();
   /** By the deepest branch that has rules, filled on demand. */
   readonly #audiences = new Map<Branch, string | undefined>();
   /** One list for each member of a role. */
@@ -115,7 +115,7 @@ export class AccessRules {
     return fingerprintOf(names.sort().join('\0'));
   }
 
-  #callerOf(identities: readonly Identity[]): Caller {
+  #callerOf(identities: readonly Identity[]): Principal {
     let caller = this.#callers.get(identities);
     if (caller !== undefined) return caller;
     const roles = new Set(this.#rolesByName.get('world'));
@@ -147,7 +147,7 @@ function matches(pattern: string, name: string): boolean {
   return name.startsWith('ip:') && inRange(name.slice(3), pattern.slice(3));
 }
 
-function verdictAt(branch: Branch, caller: Caller): Verdict | undefined {
+function verdictAt(branch: Branch, caller: Principal): Verdict | undefined {
   const { path, permsByRole } = branch;
   if (permsByRole.size === 0) return undefined;
   const verdict = entryOf(caller.verdicts, branch, () => {

@@ -97,7 +97,7 @@ export type ClientRefusal =
   | 'silentBacklog'
   | 'backlog';
 
-export type RefusalFacts = Readonly<Record<string, string | number>>;
+export type ClientRefusalFacts = Readonly<Record<string, string | number>>;
 
 /** Hooks for session events on one server. `connection` is a connection id; `now` is the host's monotonic time. */
 export interface SessionProbe {
@@ -165,7 +165,7 @@ export interface Probe {
   /** A frame of `bytes` exceeds the limit. The client was disconnected, unless it got an error reply. */
   tooLong?(address: string, bytes: number, isAnswered?: boolean): void;
   /** The client at `address` is being disconnected, possibly without being told `reason`. */
-  refused?(address: string, reason: ClientRefusal, facts?: RefusalFacts): void;
+  refused?(address: string, reason: ClientRefusal, facts?: ClientRefusalFacts): void;
   /** A transaction was applied `ms` after it was prepared: by a learner, or by a leader for another server's client. */
   applied?(by: 'leader' | 'learner', ms: number, zxid: Zxid): void;
   /** A change to the tree has triggered `watches` watches with the event type `type`. */

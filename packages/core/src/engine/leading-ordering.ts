@@ -1,29 +1,30 @@
 // Connects a leader's request pipeline to Zab, which takes each transaction as the bytes of its log record.
 
+import type { LeasedMembers } from '../contract/clients.ts';
 import { appendRecord } from '../log/log-codec.ts';
 import { moveData } from '../log/txn-views.ts';
-import type { Ordering as PipelineOrdering } from '../pipeline/context/ordering.ts';
-import type { LeasedMembers, Ordering } from '../zab/zab.ts';
+import type { Ordering } from '../pipeline/context/ordering.ts';
+import type { Proposer } from '../zab/zab.ts';
 
 export function leadingOrdering(
-  ordering: Ordering,
+  proposer: Proposer,
   members: LeasedMembers | undefined,
   leaderServes: boolean,
-): PipelineOrdering {
+): Ordering {
   return {
     kind: 'leading',
     members,
-    lastZxid: ordering.epochStart,
+    lastZxid: proposer.epochStart,
     rejectsClients: !leaderServes,
     propose: (header, txn, digest) => {
-      const out = ordering.begin(header.zxid);
+      const out = proposer.begin(header.zxid);
       const start = appendRecord(out, header, txn, digest);
       moveData(txn, out.bytes, start);
-      return ordering.end(header.zxid, out.bytes.subarray(start, out.length - 1));
+      return proposer.end(header.zxid, out.bytes.subarray(start, out.length - 1));
     },
-    confirm: (done) => ordering.confirm(done),
-    moved: (session, from) => ordering.moved(session, from),
-    plan: (request, zxid) => ordering.plan(request, request.version, zxid),
-    reconfigure: (zxid, config) => ordering.reconfigure(zxid, config),
+    confirm: (done) => proposer.confirm(done),
+    moved: (session, from) => proposer.moved(session, from),
+    plan: (request, zxid) => proposer.plan(request, request.version, zxid),
+    reconfigure: (zxid, config) => proposer.reconfigure(zxid, config),
   };
 }

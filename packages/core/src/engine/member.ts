@@ -20,7 +20,7 @@ import { readTxnPayload } from '../log/txn-codec.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import { reportSessionTxn } from '../pipeline/writes/apply.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
-import type { Ordering as PipelineOrdering } from '../pipeline/context/ordering.ts';
+import type { Ordering } from '../pipeline/context/ordering.ts';
 import { checkTxn, configOf } from './received-txn.ts';
 import { Reaper } from '../state/reaper.ts';
 import { RecordedDigests } from '../state/recorded-digests.ts';
@@ -29,23 +29,16 @@ import { snapshotBytesOf, snapshotOf } from '../state/snapshots.ts';
 import { whyNotSuccessor } from '../zab/leading/handover.ts';
 import type { NextLeader } from '../zab/leading/handover.ts';
 import { ZabNode, ownRoles } from '../zab/zab-node.ts';
-import type {
-  Application,
-  EnsembleOptions,
-  Epochs,
-  Identities,
-  IncomingSnapshot,
-  LeaderAccess,
-  LeasedMembers,
-  Ordering,
-  RestoredHistory,
-} from '../zab/zab.ts';
+import type { Identities, LeaderAccess, LeasedMembers } from '../contract/clients.ts';
+import type { Application, EnsembleOptions, Epochs, IncomingSnapshot, Proposer, RestoredHistory } from '../zab/zab.ts';
 import type { NoVoteReason } from '../zab/vote-right.ts';
 import { incomingSnapshot } from './incoming-snapshot.ts';
 import { leadingOrdering } from './leading-ordering.ts';
 import { MemberClients } from './member-clients.ts';
 import { MemberHandover } from './member-handover.ts';
 import { stateForReload, stateForSnap } from './second-tree.ts';
+
+export type { NoVoteReason };
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {
@@ -265,9 +258,9 @@ export class Member extends Engine implements Application {
 
   // Changes of role.
 
-  lead(ordering: Ordering, members?: LeasedMembers): void {
+  lead(proposer: Proposer, members?: LeasedMembers): void {
     this.reaper = new Reaper(this.state.tree, this.options);
-    this.#serve(leadingOrdering(ordering, members, this.#ensemble.leaderServes), this.#ensemble.sid);
+    this.#serve(leadingOrdering(proposer, members, this.#ensemble.leaderServes), this.#ensemble.sid);
   }
 
   follow(leader: LeaderAccess, sid: number): void {
@@ -275,7 +268,7 @@ export class Member extends Engine implements Application {
     this.#serve({ kind: 'learning', leader }, sid);
   }
 
-  #serve(ordering: PipelineOrdering, leader: number): void {
+  #serve(ordering: Ordering, leader: number): void {
     this.#handover.roleChanged();
     this.clients.serve(ordering, leader);
     this.pipeline.connections.lease.check(this.lease);
@@ -291,7 +284,7 @@ export class Member extends Engine implements Application {
     this.clients.roleEnded(mayKeepClients && this.stall === undefined);
   }
 
-  replacePipeline(ordering: PipelineOrdering): void {
+  replacePipeline(ordering: Ordering): void {
     this.pipeline = new Pipeline(this.options, this.#host, this.state, ordering, this.pipeline);
     this.setClock({ now: this.now, wall: this.wall });
     this.pipeline.suspend(this.stall !== undefined);

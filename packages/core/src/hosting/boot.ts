@@ -18,14 +18,12 @@ import { RecoveryRefused } from '../log/recovery-refused.ts';
 import { restoreMember } from '../log/restore-member.ts';
 import type { MemberRecovery } from '../log/restore-member.ts';
 import { isSetAside } from '../log/set-aside.ts';
-import type { Recovered } from '../engine/member.ts';
+import type { NoVoteReason, Recovered } from '../engine/member.ts';
 import type { RestoredState } from '../state/restored-state.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot } from './atomic-file.ts';
 import { restoreRoster, rosterFile } from '../log/roster-file.ts';
-
-type NoVoteReason = Recovered['noVote'][number];
 
 /** The recovered state from which a host builds an engine. */
 export interface Restored extends Recovered {

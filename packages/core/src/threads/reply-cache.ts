@@ -11,20 +11,20 @@ export const cacheBytesMax = 32 << 20;
 const entryBytes = 400;
 const missesKept = 1 << 16;
 
-interface Entry {
+interface CachedReply {
   readonly request: Uint8Array;
   readonly body: Uint8Array;
   readonly slot: number;
   readonly version: number;
 }
 
-const sizeOf = ({ request, body }: Entry): number => entryBytes + request.length + body.length;
+const sizeOf = ({ request, body }: CachedReply): number => entryBytes + request.length + body.length;
 
 export class ReplyCache {
   readonly #versions: Versions;
   readonly #seed: number;
   /** Cached replies by request hash. Two requests with the same hash displace each other. */
-  readonly #entries = new Map<number, Entry>();
+  readonly #entries = new Map<number, CachedReply>();
   /** Hashes of the requests that recently missed the cache. */
   readonly #missed = new Int32Array(missesKept);
   bytes = 0;

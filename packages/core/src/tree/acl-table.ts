@@ -10,7 +10,7 @@ import { aclBytes } from './tree-size.ts';
 
 export { openAclId };
 
-interface Entry {
+interface SharedAcl {
   readonly acl: readonly Acl[];
   readonly key: string;
   references: number;
@@ -28,7 +28,7 @@ const isSame = (a: readonly Acl[], b: readonly Acl[]): boolean =>
 
 export class AclTable {
   /** Ids start at 1, as Apache's do. */
-  readonly #byId: (Entry | undefined)[] = [undefined];
+  readonly #byId: (SharedAcl | undefined)[] = [undefined];
   readonly #free: number[] = [];
   readonly #byKey = new Map<string, number>();
   /** Spares a delete from building the key of a stored ACL, which may have thousands of entries. */
@@ -43,7 +43,7 @@ export class AclTable {
   #savedBytes = 0;
   readonly #expected = new Set<number>();
   /** Most writes in a row have the same ACL, and comparing it is much cheaper than building its key. */
-  #last: Pick<Entry, 'acl' | 'key'> = { acl: [], key: '[]' };
+  #last: Pick<SharedAcl, 'acl' | 'key'> = { acl: [], key: '[]' };
   /** The part of the tree's size that its ACLs take. */
   bytes = 0;
 
@@ -108,7 +108,7 @@ export class AclTable {
     this.#savedBytes += (isShared ? 1 : -1) * (aclBytes(acl) - sharedEntryBytes);
   }
 
-  #entryOf(key: string): Entry | undefined {
+  #entryOf(key: string): SharedAcl | undefined {
     const id = this.#byKey.get(key);
     return id === undefined ? undefined : this.#byId[id];
   }

@@ -43,8 +43,6 @@ interface FormerLease {
   readonly sessions: KeptSessions;
 }
 
-type Fields = EnsembleNote['fields'];
-
 export class MemberState {
   readonly options: EnsembleOptions;
   readonly thresholds: Thresholds;
@@ -144,7 +142,7 @@ export class MemberState {
     this.trace.add(step, sid, after, to, this.now, this.wall);
   }
 
-  note(level: EnsembleNote['level'], message: string, fields?: Fields): void {
+  note(level: EnsembleNote['level'], message: string, fields?: EnsembleNote['fields']): void {
     this.#host.note({ kind: 'ensemble', level, message, ...(fields && { fields }) });
   }
 }

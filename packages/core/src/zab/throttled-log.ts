@@ -3,7 +3,7 @@
 
 import type { EnsembleNote } from '../contract/effects.ts';
 
-type Fields = NonNullable<EnsembleNote['fields']>;
+type NoteFields = NonNullable<EnsembleNote['fields']>;
 
 /** Length of the rate limit window. */
 const pauseMs = 60_000;
@@ -19,10 +19,10 @@ const isSuppressed = (logged: readonly string[], text: string, often: Often): bo
   often === 'distinct' ? logged.length >= burstMax || logged.includes(text) : logged.length >= often;
 
 export class RepeatedNotes {
-  readonly #note: (level: EnsembleNote['level'], message: string, fields: Fields) => void;
+  readonly #note: (level: EnsembleNote['level'], message: string, fields: NoteFields) => void;
   readonly #kinds = new Map<string, { since: number; logged: string[]; suppressed: number }>();
 
-  constructor(note: (level: EnsembleNote['level'], message: string, fields: Fields) => void) {
+  constructor(note: (level: EnsembleNote['level'], message: string, fields: NoteFields) => void) {
     this.#note = note;
   }
 
@@ -35,7 +35,7 @@ export class RepeatedNotes {
     kind: string,
     level: EnsembleNote['level'],
     message: string,
-    fields: Fields = {},
+    fields: NoteFields = {},
     often: Often = 1,
   ): void {
     const known = this.#kinds.get(kind);
@@ -58,7 +58,7 @@ export class RepeatedNotes {
   }
 
   /** Logs a message about a retried operation: always while `tries` is at most 1, then rate-limited. */
-  try(now: number, level: EnsembleNote['level'], message: string, tries: number, fields: Fields = {}): void {
+  try(now: number, level: EnsembleNote['level'], message: string, tries: number, fields: NoteFields = {}): void {
     if (tries <= 1) this.#note(level, message, fields);
     else this.write(now, message.replace(/\d+/g, ''), level, message, { ...fields, tries });
   }

@@ -14,6 +14,7 @@ import type {
   SessionId,
   Zxid,
 } from '@corral/protocol';
+import type { Identities, LeaderAccess, LeasedMembers } from '../contract/clients.ts';
 import type { Entry, PeerAddress, PeerLink, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import type { Election } from './election/election.ts';
 import type { ReconfigRequest } from './leading/reconfiguration.ts';
@@ -104,19 +105,8 @@ export interface RestoredHistory {
   readonly entries: readonly Entry[];
 }
 
-/** Requests from a learner's state machine to the leader. */
-export interface LeaderAccess {
-  /** True if the leader has announced that it accepts ClickHouse Keeper's writes. */
-  readonly acceptsKeeperWrites?: boolean;
-  forward(request: ForwardedRequest, identities: Identities): void;
-  revalidate(session: SessionId, timeoutMs: number): void;
-}
-
-/** A connection's identities in wire format; null for the server's own requests. */
-export type Identities = readonly { readonly scheme: string | null; readonly id: string | null }[] | null;
-
 /** The interface through which the leader's state machine proposes transactions. */
-export interface Ordering {
+export interface Proposer {
   /** Zxid before the first proposal of the epoch. */
   readonly epochStart: Zxid;
   /** Starts the next proposal. The caller appends its log record to the result, then passes the payload to `end`. */
@@ -131,14 +121,6 @@ export interface Ordering {
   confirm(done: () => void): void;
   /** Notifies the learner `from` that the session has moved away. */
   moved(session: SessionId, from: number): void;
-}
-
-/** What a leader knows about the members that may still answer clients. */
-export interface LeasedMembers {
-  /** The time up to which members may answer under an earlier leader. */
-  readonly earlierEnd: number;
-  /** The time up to which a learner may answer a session that it has claimed, and whose timeout ends at `dueAt`. */
-  answersUntil(sid: number, dueAt: number): number;
 }
 
 /** A role's right to answer clients. */
@@ -232,7 +214,7 @@ export interface Application {
   /** On a leader: applies its proposals up to `zxid`, which are now committed. */
   committed(zxid: Zxid): void;
   /** Without `members`, sessions expire by their timeout alone. */
-  lead(ordering: Ordering, members?: LeasedMembers): void;
+  lead(proposer: Proposer, members?: LeasedMembers): void;
   /** Starts serving as a learner of server `sid`. */
   follow(leader: LeaderAccess, sid: number): void;
   /** The connections that outlive a role. */

@@ -1,6 +1,6 @@
 // Broadcast phase of the simulated Apache leader: proposals, commits and sync replies.
 
-import type { Ordering } from '@corral/core';
+import type { Proposer } from '@corral/core';
 import {
   JuteReader,
   JuteWriter,
@@ -25,7 +25,7 @@ interface Outstanding extends Entry {
 
 const creates = new Set<number>([opcodes.create, opcodes.create2]);
 
-export class ApacheBroadcast implements Ordering {
+export class ApacheBroadcast implements Proposer {
   readonly epochStart: Zxid;
   readonly #parts: Parts;
   readonly #listeners: () => Peer[];

@@ -4,7 +4,7 @@
 
 import { invariant } from '../../base/invariant.ts';
 import type { ReplicaOptions } from '../../contract/options.ts';
-import type { RefusalFacts } from '../../contract/probe.ts';
+import type { ClientRefusalFacts } from '../../contract/probe.ts';
 import type { Connection } from './connection.ts';
 
 /** The sizing guide's figure for an idle session with its connection. */
@@ -35,7 +35,7 @@ class ByteCounts {
 
 interface Eviction {
   readonly connection: Connection;
-  readonly facts: RefusalFacts;
+  readonly facts: ClientRefusalFacts;
 }
 
 type MemoryLimits = Pick<ReplicaOptions, 'inputTotalBytesMax' | 'outputBytesMax' | 'outputTotalBytesMax'>;

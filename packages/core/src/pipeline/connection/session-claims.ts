@@ -6,16 +6,9 @@
 
 import type { SessionId } from '@corral/protocol';
 import { ChurnMap } from '../../base/churn-map.ts';
+import type { LeasedMembers } from '../../contract/clients.ts';
 import type { Session, SessionTable } from '../../sessions/session-table.ts';
 import type { SessionOwners } from './session-owners.ts';
-
-/** What the leader's Zab knows about the other members. */
-export interface LeasedMembers {
-  /** The time up to which members may still answer under an earlier leader. */
-  readonly earlierEnd: number;
-  /** The time up to which a learner may answer a session that it has claimed, and whose timeout ends at `dueAt`. */
-  answersUntil(sid: number, dueAt: number): number;
-}
 
 export class SessionClaims {
   readonly #members: LeasedMembers | undefined;

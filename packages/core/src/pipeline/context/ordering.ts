@@ -1,14 +1,13 @@
 // The route of writes in each role: a leader or standalone server proposes them, a learner forwards them, and a server
 // without a leader rejects them.
 
-import type { EnsembleConfig, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
+import type { EnsembleConfig, SessionId, Zxid } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
 import type { DigestHalves } from '@corral/protocol';
-import type { Identity } from '../../acl/schemes.ts';
+import type { LeaderAccess, LeasedMembers } from '../../contract/clients.ts';
 import type { RosterView } from '../../sessions/passwords.ts';
-import type { LeasedMembers } from '../connection/session-claims.ts';
 
-export interface Leading {
+export interface LeadingOrdering {
   readonly kind: 'leading';
   /** Zxid before the first proposal. */
   readonly lastZxid: Zxid;
@@ -43,22 +42,18 @@ export interface ReconfigurationRequest {
   readonly version: bigint;
 }
 
-/** Requests of a learner to its leader. */
-export interface LeaderAccess {
-  /** True if the leader has announced that it accepts ClickHouse Keeper's writes. */
-  readonly acceptsKeeperWrites?: boolean;
-  /** Sends a request to the leader. Its body and the identities are valid only during the call. */
-  forward(request: ForwardedRequest, identities: readonly Identity[] | null): void;
-  revalidate(session: SessionId, timeoutMs: number): void;
-}
-
-export interface Learning {
+export interface LearningOrdering {
   readonly kind: 'learning';
   readonly leader: LeaderAccess;
 }
 
 /** readOnly: no leader, only read-only clients are served. closed: no new client is served, and writes wait. */
-export type Ordering = (Leading | Learning | { readonly kind: 'readOnly' } | { readonly kind: 'closed' }) & {
+export type Ordering = (
+  | LeadingOrdering
+  | LearningOrdering
+  | { readonly kind: 'readOnly' }
+  | { readonly kind: 'closed' }
+) & {
   /** Which members run Corral, and the key for session passwords. Defaults to a standalone server without a key. */
   readonly roster?: RosterView;
   /** True if the leader logs each resumed session, and answers its handshake right after that commit (writes/moves.ts). */

@@ -2,7 +2,7 @@
 
 import { formatSessionId, keeper, limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import type { ClientRefusal, RefusalFacts } from '../../contract/probe.ts';
+import type { ClientRefusal, ClientRefusalFacts } from '../../contract/probe.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Context } from './context.ts';
 import { bytesShift } from '../connection/work-budget.ts';
@@ -92,7 +92,12 @@ export function refuseSession(ctx: Context, connection: Connection, reason: Clie
 }
 
 /** Rejects a client: reports `reason`, and closes the connection after sending its buffered replies. */
-export function refuseClient(ctx: Context, connection: Connection, reason: ClientRefusal, facts?: RefusalFacts): void {
+export function refuseClient(
+  ctx: Context,
+  connection: Connection,
+  reason: ClientRefusal,
+  facts?: ClientRefusalFacts,
+): void {
   if (connection.state !== 'gone') ctx.host.probe?.refused?.(connection.address, reason, facts);
   ctx.disconnect(connection);
 }

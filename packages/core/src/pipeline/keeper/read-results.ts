@@ -54,7 +54,7 @@ export const isList = ({ opcode }: Read): boolean =>
   opcode !== opcodes.exists && opcode !== opcodes.getData && opcode !== opcodes.getACL;
 
 /** Writes the fields of a node. */
-interface Fields<Node> {
+interface FieldWriters<Node> {
   readonly name: (out: JuteWriter, node: Node) => void;
   readonly stat: (out: JuteWriter, node: Node) => void;
   readonly data: (out: JuteWriter, node: Node) => void;
@@ -63,7 +63,7 @@ interface Fields<Node> {
 function writeResult<Node>(
   out: JuteWriter,
   read: Read,
-  fields: Fields<Node>,
+  fields: FieldWriters<Node>,
   node: Node,
   children: readonly Node[],
 ): void {
@@ -87,7 +87,7 @@ const zeroStat = {
   ephemeralOwner: 0n,
 };
 
-const virtualFields: Fields<VirtualNode> = {
+const virtualFields: FieldWriters<VirtualNode> = {
   name: (out, { path }) => out.text(baseName(path)),
   stat: (out, { data, children }) =>
     records.statRecord.write(out, { ...zeroStat, dataLength: data.length, numChildren: children.length }),
@@ -119,7 +119,7 @@ export function writeStored(request: Request, read: Read): number {
   }
   const { out } = request.connection.link;
   makeRoom(out, bytes + 12);
-  const fields: Fields<number> = {
+  const fields: FieldWriters<number> = {
     name: (to, child) => tree.writePath(child, to, nameAt),
     stat: (to, one) => tree.writeStat(one, to),
     data: (to, one) => tree.writeData(one, to),

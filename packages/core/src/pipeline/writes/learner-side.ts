@@ -14,7 +14,8 @@ import type { Connection, Forwarded, KeptRequest, WaitingSync } from '../connect
 import type { Context } from '../context/context.ts';
 import { ForwardedWrites, mayBeForeign } from './forwarded.ts';
 import type { SessionOwners } from '../connection/session-owners.ts';
-import type { LeaderAccess, Ordering } from '../context/ordering.ts';
+import type { LeaderAccess } from '../../contract/clients.ts';
+import type { Ordering } from '../context/ordering.ts';
 import { bodyOf, keepRequest, partOpcodesOf } from './kept-requests.ts';
 import { LagGate } from './lag-gate.ts';
 import { isMove } from './moves.ts';

@@ -14,7 +14,7 @@ import { accessPath } from '../../access/document.ts';
 import { keeperMulti } from '../keeper-format/lowering.ts';
 
 /** Opcode and start offset of each operation in a multi. There may be fifty thousand. */
-interface Parts {
+interface MultiParts {
   readonly opcodes: number[];
   readonly starts: number[];
 }
@@ -69,7 +69,7 @@ export function prepareMulti(ctx: Context, by: Requester, body: JuteReader): Pre
   }
 }
 
-function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Parts): PreparedMulti {
+function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: MultiParts): PreparedMulti {
   const end = body.at;
   const { starts, opcodes: asked } = parts;
   const guards = readMultiGuards(body, starts.length);
@@ -145,8 +145,8 @@ export function multiCreatesEphemeral(body: JuteReader, multi: number): boolean 
 }
 
 /** `multi` is the opcode of the whole request, which determines the operations that it may contain. */
-export function findParts(body: JuteReader, multi = opcodes.multi): Parts {
-  const parts: Parts = { opcodes: [], starts: [] };
+export function findParts(body: JuteReader, multi = opcodes.multi): MultiParts {
+  const parts: MultiParts = { opcodes: [], starts: [] };
   for (;;) {
     const opcode = body.int();
     const isEnd = body.bool();

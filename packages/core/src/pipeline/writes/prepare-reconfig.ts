@@ -3,13 +3,13 @@
 import { errorCodes, perms, records, systemPaths } from '@corral/protocol';
 import type { EnsembleConfig, JuteReader, Zxid } from '@corral/protocol';
 import type { Context } from '../context/context.ts';
-import type { Leading } from '../context/ordering.ts';
+import type { LeadingOrdering } from '../context/ordering.ts';
 import type { Requester } from './prepare.ts';
 
 /** Validates a reconfig, and returns the new configuration or an error code. */
 export function planReconfiguration(
   ctx: Context,
-  leading: Leading,
+  leading: LeadingOrdering,
   by: Requester,
   body: JuteReader,
   zxid: Zxid,

@@ -25,7 +25,7 @@ import type { Context } from '../context/context.ts';
 import { commitWrite } from './commit.ts';
 import type { CommitParts } from './commit.ts';
 import { EndedSessions } from './ended-sessions.ts';
-import type { Leading } from '../context/ordering.ts';
+import type { LeadingOrdering } from '../context/ordering.ts';
 import { keepRequest } from './kept-requests.ts';
 import { moveCxid, moveTxn } from './moves.ts';
 import { isClientsDeleteContainer, isWrite, prepareReap, prepareSingle } from './prepare.ts';
@@ -59,7 +59,7 @@ export interface ProposalParts extends CommitParts {
 export class Proposals {
   readonly #parts: ProposalParts;
   readonly #ctx: Context;
-  readonly #leading: Leading;
+  readonly #leading: LeadingOrdering;
   readonly #inFlight = new WriteQueue();
   readonly #ended = new EndedSessions();
   readonly #limit: TreeLimit;
@@ -70,7 +70,7 @@ export class Proposals {
   /** Configuration that the current proposal will activate. */
   #reconfiguration: EnsembleConfig | undefined;
 
-  constructor(parts: ProposalParts, leading: Leading) {
+  constructor(parts: ProposalParts, leading: LeadingOrdering) {
     this.#parts = parts;
     this.#ctx = parts.ctx;
     this.#leading = leading;

@@ -19,7 +19,7 @@ const localSessions = 0n;
 const reserveOf = (limit: number): number => Math.min(Math.max(limit / 16, 256 << 10), 16 << 20);
 
 /** A session's use of the reserve. */
-interface Account {
+interface ReserveUse {
   /** Its net growth, but never negative. */
   bytes: number;
   /** The sizes of the nodes that it has created, by path. */
@@ -44,8 +44,8 @@ function addsPersistentNode(txn: Txn): boolean {
 
 export class TreeLimit {
   readonly #ctx: Context;
-  readonly #accounts = new Map<bigint, Account>();
-  readonly #creators = new Map<string, Account>();
+  readonly #accounts = new Map<bigint, ReserveUse>();
+  readonly #creators = new Map<string, ReserveUse>();
   #limit = 0;
   /** The start of the reserve: at the limit, or on top of a tree that was too large when the limit took effect. */
   #reserveFrom = 0;
@@ -89,7 +89,7 @@ export class TreeLimit {
     return true;
   }
 
-  #charge(account: Account, txn: Txn, growth: number): void {
+  #charge(account: ReserveUse, txn: Txn, growth: number): void {
     account.bytes = Math.max(0, account.bytes + growth);
     for (const part of partsOf(txn)) {
       if (part.kind === 'delete') this.deleted(part.path, account);
@@ -100,7 +100,7 @@ export class TreeLimit {
   }
 
   /** Refunds a node to its creator. Otherwise the containers of released locks would use up a session's share. */
-  deleted(path: string, by?: Account): void {
+  deleted(path: string, by?: ReserveUse): void {
     const creator = this.#creators.get(path);
     if (creator === undefined) return;
     const bytes = creator.nodes.get(path);

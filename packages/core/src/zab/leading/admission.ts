@@ -25,17 +25,17 @@ const largeBytes = 1 << 20;
 /** One request always fits, with its identities. A learner's jute.maxbuffer may be larger than this server's. */
 const loneBytesMax = limits.learnerFieldBytesMax + largeBytes;
 
-interface Waiting {
+interface WaitingHandshake {
   readonly handshake: Handshake;
   /** The existing connection with the same id. It is dropped unless it sends a packet before `until`. */
   readonly older: LearnerProgress;
   readonly until: number;
 }
 
-export class Admission {
+export class LearnerAdmission {
   readonly #leading: Leading;
   readonly #admit: (learner: LearnerProgress, handshake: Handshake) => void;
-  readonly #waiting = new Map<LearnerProgress, Waiting>();
+  readonly #waiting = new Map<LearnerProgress, WaitingHandshake>();
 
   constructor(leading: Leading, admit: (learner: LearnerProgress, handshake: Handshake) => void) {
     this.#leading = leading;

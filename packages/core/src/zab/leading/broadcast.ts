@@ -24,9 +24,9 @@ import type { MemberState } from '../member-state.ts';
 import { pendingBytesMax } from '../queue-limits.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { ZabDisk } from '../zab-disk.ts';
-import type { Application, Ordering, RoleOwner } from '../zab.ts';
+import type { Application, Proposer, RoleOwner } from '../zab.ts';
 
-export class Broadcast implements Ordering {
+export class Broadcast implements Proposer {
   readonly #local: MemberState;
   readonly #disk: ZabDisk;
   readonly #node: RoleOwner;

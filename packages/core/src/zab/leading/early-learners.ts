@@ -7,7 +7,7 @@ import { admissionLimits } from './admission.ts';
 import { handshakeBytesMax } from './learner-progress.ts';
 import type { Role } from '../zab.ts';
 
-interface Caller {
+interface EarlyLearner {
   readonly link: PeerLink;
   readonly kept: Uint8Array[];
   bytes: number;
@@ -18,7 +18,7 @@ const callersMax = 128;
 
 export class EarlyLearners {
   /** Learner connections that wait for this server to start leading, in order of arrival. */
-  readonly #callers = new Map<number, Caller>();
+  readonly #callers = new Map<number, EarlyLearner>();
 
   add(connection: number, link: PeerLink, now: number): void {
     if (this.#callers.size >= callersMax) this.#makeRoom();

@@ -26,7 +26,7 @@ const memory = 6;
 const pauseMin = 30;
 const pauseMax = 7200;
 
-interface Claim {
+interface EpochClaim {
   accepted: number;
   readonly since: number;
   last: number;
@@ -34,7 +34,7 @@ interface Claim {
 
 export class EpochClaims {
   readonly #unitMs: number;
-  readonly #claims = new Map<number, Claim>();
+  readonly #claims = new Map<number, EpochClaim>();
   /** The next discovery picks an epoch above this value. 0 if no member claims a higher accepted epoch. */
   #floor = 0;
   #step = stepMin;

@@ -12,7 +12,7 @@ import { invariant } from '../../base/invariant.ts';
  */
 export const epochStepMax = 64;
 
-export class Discovery {
+export class EpochQuorum {
   readonly #self: number;
   readonly #isQuorum: (has: (sid: number) => boolean) => boolean;
   readonly #start: number;

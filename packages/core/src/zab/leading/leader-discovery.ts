@@ -40,11 +40,11 @@ import {
 } from '@corral/protocol';
 import type { Epoch, QuorumPacket, Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
-import { Discovery, isAhead } from './epoch-quorum.ts';
+import { EpochQuorum, isAhead } from './epoch-quorum.ts';
 import { historyIdStatus } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
 import type { Handshake, Leading } from './leader-interface.ts';
-import type { LearnerProgress, LearnerState } from './learner-progress.ts';
+import type { LearnerProgress, LearnerStage } from './learner-progress.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
@@ -58,15 +58,15 @@ export interface DiscoveryNext {
 }
 
 /** The states of a connected learner whose ACKEPOCH has arrived, and of one whose FOLLOWERINFO has been admitted. */
-const sinceAckEpoch: readonly LearnerState[] = ['acknowledged', 'sending', 'synchronised', 'serving'];
-const sinceIntroduction: readonly LearnerState[] = ['introduced', 'informed', ...sinceAckEpoch];
+const sinceAckEpoch: readonly LearnerStage[] = ['acknowledged', 'sending', 'synchronised', 'serving'];
+const sinceIntroduction: readonly LearnerStage[] = ['introduced', 'informed', ...sinceAckEpoch];
 
 export class LeaderDiscovery {
   readonly #leading: Leading;
   readonly #local: MemberState;
   readonly #parts: Pick<RoleParts, 'app' | 'disk' | 'node' | 'identity' | 'roster'>;
   readonly #next: DiscoveryNext;
-  readonly #discovery: Discovery;
+  readonly #discovery: EpochQuorum;
   /** The leader's last zxid at its election. */
   readonly #initialLast: Zxid;
   /** True from stage 3 on, in which the leader chooses the history id. */
@@ -85,7 +85,7 @@ export class LeaderDiscovery {
     this.#initialLast = local.history.last;
     // A member that earlier leaders refused for its higher epoch can join only if the epochs move toward its own.
     const start = Math.max(local.epochs.accepted, local.claims.floor(local.now));
-    this.#discovery = new Discovery(local.options.sid, start, (has) => local.quorums.isQuorum(has));
+    this.#discovery = new EpochQuorum(local.options.sid, start, (has) => local.quorums.isQuorum(has));
   }
 
   /** The leader introduces itself. If it is the only voter, that is a quorum already. */
@@ -99,7 +99,7 @@ export class LeaderDiscovery {
     const { sid } = learner;
     if (sid < 0) return; // no member: it has sent no id, or is an anonymous observer
     const others = [...this.#leading.learners.values()].filter((other) => other !== learner && other.sid === sid);
-    const hasOtherIn = (states: readonly LearnerState[]): boolean => others.some(({ state }) => states.includes(state));
+    const hasOtherIn = (states: readonly LearnerStage[]): boolean => others.some(({ state }) => states.includes(state));
     this.#discovery.lost(sid, hasOtherIn(sinceIntroduction), hasOtherIn(sinceAckEpoch));
   }
 

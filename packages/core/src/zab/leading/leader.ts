@@ -7,7 +7,7 @@ import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { PeerLink } from '../../contract/effects.ts';
 import { invariant } from '../../base/invariant.ts';
 import { withoutVote } from '../election/safety/obstacles.ts';
-import { Admission } from './admission.ts';
+import { LearnerAdmission } from './admission.ts';
 import type { Broadcast } from './broadcast.ts';
 import { HandOver } from './handover.ts';
 import { LeaderDiscovery } from './leader-discovery.ts';
@@ -26,14 +26,14 @@ import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 
-type Handler = (leader: Leader, learner: LearnerProgress, packet: QuorumPacket) => void;
+type LeaderHandler = (leader: Leader, learner: LearnerProgress, packet: QuorumPacket) => void;
 
 export class Leader implements Role, Leading {
   readonly kind = 'leading';
   readonly local: MemberState;
   readonly #parts: RoleParts;
   readonly #learners = new Map<number, LearnerProgress>();
-  readonly #admission: Admission;
+  readonly #admission: LearnerAdmission;
   readonly #discovery: LeaderDiscovery;
   readonly #synchronizer: Synchronizer;
   readonly #requests: LearnerRequests;
@@ -71,7 +71,7 @@ export class Leader implements Role, Leading {
       entered: () => synchronizer.checkEstablished(),
       joined: (learner) => synchronizer.synchronize(learner),
     });
-    this.#admission = new Admission(this, (learner, handshake) => this.#discovery.handshake(learner, handshake));
+    this.#admission = new LearnerAdmission(this, (learner, handshake) => this.#discovery.handshake(learner, handshake));
   }
 
   start(): void {
@@ -190,7 +190,7 @@ export class Leader implements Role, Leading {
 
   // Handlers for packets from learners.
 
-  static readonly #handlers = new Map<number, Handler>([
+  static readonly #handlers = new Map<number, LeaderHandler>([
     [packetTypes.followerInfo, (leader, learner, packet) => leader.#admission.receiveHandshake(learner, packet, false)],
     [packetTypes.observerInfo, (leader, learner, packet) => leader.#admission.receiveHandshake(learner, packet, true)],
     [packetTypes.ackEpoch, (leader, learner, packet) => leader.#discovery.ackEpoch(learner, packet)],

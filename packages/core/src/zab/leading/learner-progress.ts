@@ -20,7 +20,7 @@ export const handshakeBytesMax = 4096;
  * - serving: UPTODATE is sent.
  * - gone: disconnected.
  */
-export type LearnerState =
+export type LearnerStage =
   | 'connected'
   | 'waiting'
   | 'introduced'
@@ -38,7 +38,7 @@ export class LearnerProgress {
   readonly reader: PacketReader;
   /** Packets for this learner only. Always flushed before the next broadcast bytes. */
   readonly out = new JuteWriter(1024);
-  state: LearnerState = 'connected';
+  state: LearnerStage = 'connected';
   sid = -1;
   isObserver = false;
   /** Version of the learner's active configuration. */

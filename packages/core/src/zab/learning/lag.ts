@@ -23,7 +23,7 @@ const usualLagMsMax = 4000;
 const lagMsMax = ({ syncLimitMs }: EnsembleOptions): number =>
   Math.max(Math.min(usualLagMsMax, syncLimitMs), 0.4 * syncLimitMs);
 
-interface Probe {
+interface LagProbe {
   readonly sentAt: number;
   /** The sizes of the tree, and of the writes that this server's clients had in flight, at that time. */
   readonly treeBytes: number;
@@ -46,7 +46,7 @@ export class Lag {
   readonly #limitMs: number;
   /** The age that transactions have when this server is current. */
   #usualAgeMs = 0;
-  #probe: Probe | undefined;
+  #probe: LagProbe | undefined;
   #probedAt = -Infinity;
   #observedAt: number;
   /** The time for which reading has waited for a log that a quorum has left far behind. */
@@ -124,7 +124,7 @@ export class Lag {
     return Math.min(this.#local.now - time, this.#limitMs / 4);
   }
 
-  #wait(probe: Probe, bytes: number): void {
+  #wait(probe: LagProbe, bytes: number): void {
     probe.waitedMs += this.#since(probe.countedAt);
     probe.countedAt = this.#local.now;
     probe.bytes += bytes;

@@ -22,7 +22,7 @@ import {
 import type { Epoch, ForwardedRequest, LearnerInfo, LeaseMessage, SessionId, Zxid } from '@corral/protocol';
 import type { DiskOp, PeerLink } from '../../contract/effects.ts';
 import { labelBacklogMax } from '../labels.ts';
-import type { Identities, LeaderAccess } from '../zab.ts';
+import type { Identities, LeaderAccess } from '../../contract/clients.ts';
 
 const bytesMin = 1024;
 /** Up to this size, the buffer is kept until the next ping. */

@@ -33,7 +33,7 @@ import type { Role } from '../zab.ts';
 
 /** established: NEWLEADER is acknowledged. serving: UPTODATE has arrived. over: the tree has diverged. */
 type Phase = 'connecting' | 'discovery' | 'synchronisation' | 'established' | 'serving' | 'over';
-type Handler = (learner: Learner, packet: QuorumPacket) => void;
+type LearnerHandler = (learner: Learner, packet: QuorumPacket) => void;
 
 /** Synchronization packets that, unlike SNAP, rely on the learner's existing history. */
 const continuations: ReadonlySet<number> = new Set([packetTypes.shared, packetTypes.diff, packetTypes.trunc]);
@@ -147,7 +147,7 @@ export class Learner implements Role {
     Learner.#handlers.get(packet.type)?.(this, packet);
   }
 
-  static readonly #handlers = new Map<number, Handler>([
+  static readonly #handlers = new Map<number, LearnerHandler>([
     [packetTypes.leaderInfo, (learner, packet) => learner.#leaderInfo(packet)],
     [packetTypes.diff, (learner, packet) => learner.#diff(packet.zxid)],
     [packetTypes.trunc, (learner, packet) => learner.#synchronize('TRUNC').trunc(packet.zxid)],

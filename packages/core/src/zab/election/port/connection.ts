@@ -38,7 +38,7 @@ export const meshLimits = {
 /** Buffer size of an idle connection, enough for an ordinary message. */
 const keptBytes = 512;
 
-export class Connection {
+export class MeshConnection {
   readonly number: number;
   readonly link: PeerLink;
   readonly openedAt: number;

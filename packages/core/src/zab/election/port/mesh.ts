@@ -9,7 +9,7 @@ import { ProtocolError, formatHostPort, hasRunoffMark } from '@corral/protocol';
 import type { InitialMessage, LeaseMessage, Notification, RunoffReport, SuspicionMessage } from '@corral/protocol';
 import type { DiskOp, EnsembleNote, PeerLink } from '../../../contract/effects.ts';
 import { LogThrottle } from './port-warnings.ts';
-import { Connection, meshLimits } from './connection.ts';
+import { MeshConnection, meshLimits } from './connection.ts';
 import type { OwnNotification } from '../options.ts';
 import type { Proof } from '../safety/received-configs.ts';
 import { handshakeOf, leaseOf, notificationOf, readMessage, reportOf, suspicionOf } from './frames.ts';
@@ -41,7 +41,7 @@ export class ElectionMesh {
   readonly #peers: Peers;
   readonly #log: LogThrottle;
   /** Open connections, by the host's connection number. */
-  readonly #connections = new Map<number, Connection>();
+  readonly #connections = new Map<number, MeshConnection>();
   #now = 0;
 
   constructor(options: ElectionMeshOptions) {
@@ -110,7 +110,7 @@ export class ElectionMesh {
       if (connection.knowsRunoff === true) this.#write(connection, suspicionOf(message), now);
   }
 
-  #write(connection: Connection, bytes: Uint8Array, now: number): void {
+  #write(connection: MeshConnection, bytes: Uint8Array, now: number): void {
     this.#now = now;
     const { link, sid } = connection;
     if (link.backlog > meshLimits.backlogMax) {
@@ -124,7 +124,7 @@ export class ElectionMesh {
 
   opened(number: number, link: PeerLink, dial: number | undefined, now: number): void {
     this.#now = now;
-    const connection = new Connection(number, link, dial !== undefined, now);
+    const connection = new MeshConnection(number, link, dial !== undefined, now);
     if (dial === undefined) {
       this.#limitHandshakes();
       this.#connections.set(number, connection);
@@ -141,7 +141,7 @@ export class ElectionMesh {
     this.#setDeadline();
   }
 
-  #receive(connection: Connection): void {
+  #receive(connection: MeshConnection): void {
     try {
       this.#read(connection);
     } catch (error) {
@@ -189,7 +189,7 @@ export class ElectionMesh {
     this.#setDeadline();
   }
 
-  #unanswered(connection: Connection, sid: number): void {
+  #unanswered(connection: MeshConnection, sid: number): void {
     connection.answerBy = Infinity;
     // Once the election is over, silence is normal: a peer that agreed with our vote had no reason to reply.
     if (!this.#o.isLooking()) return;
@@ -199,7 +199,7 @@ export class ElectionMesh {
     this.#retry(connection);
   }
 
-  #dialed(connection: Connection, dial: number): void {
+  #dialed(connection: MeshConnection, dial: number): void {
     const peer = this.#peers.dialEnded(dial);
     if (peer === undefined) return connection.link.close();
     peer.reachedAt = this.#now;
@@ -214,13 +214,13 @@ export class ElectionMesh {
     this.#keep(connection, peer);
   }
 
-  #retry({ sid }: Connection): void {
+  #retry({ sid }: MeshConnection): void {
     const peer = sid === undefined ? undefined : this.#peers.get(sid);
     if (peer !== undefined && peer.connection === undefined && peer.dial === undefined)
       this.#peers.retry(peer, this.#now);
   }
 
-  #receiveHandshake(connection: Connection, { sid, addresses }: InitialMessage): void {
+  #receiveHandshake(connection: MeshConnection, { sid, addresses }: InitialMessage): void {
     const own = this.#o.sid;
     if (sid === undefined) throw new ProtocolError('observers without an id are not supported');
     if (sid === own) {
@@ -245,7 +245,7 @@ export class ElectionMesh {
   /**
    * Handles a dial-back request from a server with a smaller id, which may have lost a connection we still see open.
    */
-  #callBack(connection: Connection, peer: Peer): void {
+  #callBack(connection: MeshConnection, peer: Peer): void {
     const former = peer.connection;
     this.#drop(connection);
     if (former !== undefined && !former.hasReceived && this.#now - former.openedAt < meshLimits.crossingMs) return;
@@ -253,7 +253,7 @@ export class ElectionMesh {
     this.#peers.dial(peer);
   }
 
-  #keep(connection: Connection, peer: Peer): void {
+  #keep(connection: MeshConnection, peer: Peer): void {
     connection.sid = peer.sid;
     this.#peers.connect(peer, connection);
     this.#log.reached(peer.sid, this.#o.quorums().knows(peer.sid));
@@ -262,7 +262,7 @@ export class ElectionMesh {
 
   #limitHandshakes(): void {
     let count = 0;
-    let oldest: Connection | undefined;
+    let oldest: MeshConnection | undefined;
     for (const connection of this.#connections.values()) {
       if (connection.sid !== undefined) continue;
       oldest ??= connection;
@@ -271,7 +271,7 @@ export class ElectionMesh {
     if (oldest !== undefined && count >= meshLimits.handshakesMax) this.#drop(oldest);
   }
 
-  #read(connection: Connection): void {
+  #read(connection: MeshConnection): void {
     if (connection.sid === undefined) {
       const handshake = connection.readHandshake();
       if (handshake === undefined) return;
@@ -286,7 +286,7 @@ export class ElectionMesh {
   }
 
   /** A malformed message is dropped, and the connection stays open. */
-  #readMessage(connection: Connection, bytes: Uint8Array): void {
+  #readMessage(connection: MeshConnection, bytes: Uint8Array): void {
     const { link, sid } = connection;
     let message: Message;
     try {
@@ -304,12 +304,12 @@ export class ElectionMesh {
     this.#o.message(sid!, message);
   }
 
-  #drop(connection: Connection): void {
+  #drop(connection: MeshConnection): void {
     this.#forget(connection);
     connection.link.close();
   }
 
-  #forget(connection: Connection): void {
+  #forget(connection: MeshConnection): void {
     this.#connections.delete(connection.number);
     const peer = connection.sid === undefined ? undefined : this.#peers.get(connection.sid);
     if (peer?.connection !== connection) return;

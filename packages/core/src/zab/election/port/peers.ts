@@ -4,12 +4,12 @@
 import type { PeerAddress } from '../../../contract/effects.ts';
 import type { Quorums } from '../../quorum.ts';
 import { meshLimits } from './connection.ts';
-import type { Connection } from './connection.ts';
+import type { MeshConnection } from './connection.ts';
 
 /** Another server to which this server has, or is trying to open, an election connection. */
 export interface Peer {
   readonly sid: number;
-  connection: Connection | undefined;
+  connection: MeshConnection | undefined;
   /** Id of the dial in progress. */
   dial: number | undefined;
   dialAt: number;
@@ -78,7 +78,7 @@ export class Peers {
     return peer;
   }
 
-  connect(peer: Peer, connection: Connection): void {
+  connect(peer: Peer, connection: MeshConnection): void {
     peer.connection = connection;
     peer.dialAt = Infinity;
     this.#peers.set(peer.sid, peer);

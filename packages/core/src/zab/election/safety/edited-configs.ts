@@ -11,7 +11,7 @@ const votersMin = 3;
 /** Limit on announced hosts, each of which may cost DNS lookups. */
 const hostsMax = 64;
 
-type Options = Pick<ElectionOptions, 'sid' | 'quorums' | 'isConnected'>;
+type EditedConfigsOptions = Pick<ElectionOptions, 'sid' | 'quorums' | 'isConnected'>;
 
 interface Announcement {
   readonly notification: Notification;
@@ -20,10 +20,10 @@ interface Announcement {
 }
 
 export class EditedConfigs {
-  readonly #o: Options;
+  readonly #o: EditedConfigsOptions;
   readonly #latest = new Map<number, Announcement>();
 
-  constructor(options: Options) {
+  constructor(options: EditedConfigsOptions) {
     this.#o = options;
   }
 
