@@ -81,7 +81,7 @@ const packageRules = Object.entries(packages).map(([name, allowed]) => ({
 const layers = {
   'protocol/src': 'base checksums jute paths names sasl client quorum admin',
   'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
-  'core/src/pipeline': 'keeper-format connection context requests writes keeper clients',
+  'core/src/pipeline': 'keeper-format connection context sessions requests writes keeper roles clients',
   'member/src': 'logging scans.ts net threads host metrics load tracing sessions status backfill four-letter',
   'doctor/src': 'ensemble data config',
   'admin/src': 'common commands api',

@@ -51,7 +51,7 @@ async function expire(port: number, role: string): Promise<void> {
   left.socket.destroy();
   const { host } = ensemble.one('leader').server;
   host.step({ kind: 'tick' });
-  host.engine.pipeline.sessions.expireNow(left.sessionId as SessionId);
+  host.engine.pipeline.expireNow(left.sessionId as SessionId);
   host.step({ kind: 'tick' });
   const witness = await WireClient.open(port);
   while ((await witness.call('exists', { path, watch: false })).err === 0) await witness.sync();

@@ -22,3 +22,56 @@ export interface LeasedMembers {
   /** The time up to which a learner may answer a session that it has claimed, and whose timeout ends at `dueAt`. */
   answersUntil(sid: number, dueAt: number): number;
 }
+
+/** On a leader: which learners may still answer the client of a session, so that it must not expire. */
+export interface LearnerClaims {
+  claim(sid: number, session: SessionId): void;
+  /** Claims the sessions that a learner has owned since before a handover. */
+  claimOwned(sid: number): void;
+  release(sid: number, session: SessionId): void;
+  /** A learner's connection has closed. It may not know that, and answer its clients up to the time `answersUntil`. */
+  left(sid: number, answersUntil: number): void;
+}
+
+/** What a leader hears from its learners about their clients. */
+export interface LeaderClients {
+  readonly claims: LearnerClaims;
+  /** Moves a session to a learner. False if the session has expired. */
+  revalidate(learner: number, session: SessionId, timeoutMs: number): boolean;
+  /** Call before a sync is answered: notifies the learner if it no longer owns the session. */
+  tellIfMoved(learner: number, session: SessionId): void;
+  /** Renews the timeout of a session that a learner has reported as active. */
+  touched(session: SessionId): void;
+}
+
+/** `recovering`: the learner is current, but has not been so for long. It opens no new session. */
+export type LagPosition = 'open' | 'behind' | 'recovering';
+
+export interface KeptSession {
+  readonly heardAt: number;
+  /** True if a write of the session was in flight, whose outcome its client may want to read. */
+  readonly wasWriting: boolean;
+}
+
+/** What a learner passes to its next role across a SNAP. */
+export type KeptSessions = ReadonlyMap<SessionId, KeptSession>;
+
+/** What a learner and its leader exchange about the learner's clients. */
+export interface LearnerClients {
+  /** The leader has answered the oldest REVALIDATE of a session. */
+  revalidated(session: SessionId, isValid: boolean): void;
+  /** The leader has answered the oldest sync. */
+  synced(): void;
+  /** The sessions that were heard since the last call. */
+  takeTouched(): readonly (readonly [session: SessionId, timeoutMs: number])[];
+  /** Starts to keep claims, and returns the first ones: the sessions that are connected already, and those `kept`. */
+  beginClaims(kept: KeptSessions | undefined): readonly SessionId[];
+  /** Stops answering the sessions that had been silent for their timeout by the time `at`, and returns them. */
+  releaseSilent(at: number): readonly SessionId[];
+  /** Stops answering the sessions that may have expired while this member had no lease for `ms`. */
+  lapsed(ms: number): void;
+  /** Decides which clients this learner takes. */
+  lagsAs(position: LagPosition): void;
+  /** The sessions that the leader knows this server to claim. */
+  keptAlive(): KeptSessions;
+}

@@ -95,7 +95,7 @@ export abstract class Engine {
     const { ctx } = this.pipeline;
     this.now = ctx.now = now;
     this.wall = ctx.wall = wall;
-    ctx.sessions.observe(now);
+    this.pipeline.sessions.observe(now);
     // Before the input and not on a timer, or a process that wakes from a pause would answer first.
     this.pipeline.connections.lease.check(this.lease);
   }
@@ -125,7 +125,7 @@ export abstract class Engine {
       case 'tune':
         return this.#tune(input.tuning);
       case 'endSession':
-        return this.pipeline.sessions.end(input.session);
+        return this.pipeline.endSession(input.session);
       case 'disconnect': {
         const connection = this.inspect().connections.get(input.connection);
         return connection && this.pipeline.connections.disconnect(connection);
@@ -156,7 +156,7 @@ export abstract class Engine {
     this.disks.snapshot.tick(this.now);
     this.pipeline.suspend(this.stall !== undefined);
     this.pipeline.expire();
-    for (const path of this.reaper?.due(this.now, this.wall) ?? []) this.pipeline.proposals?.reap(path);
+    for (const path of this.reaper?.due(this.now, this.wall) ?? []) this.pipeline.leading?.proposals.reap(path);
   }
 
   /** Flushes the replies to the current input. Repeats while that resumes paused clients, which cause more replies. */

@@ -6,7 +6,7 @@
 //   It has inherited the owners of the sessions.
 
 import type { HandOver } from '@corral/protocol';
-import type { Continuity } from '../pipeline/role-stages.ts';
+import type { Continuity } from '../pipeline/roles/role-change.ts';
 import type { MemberState } from '../zab/member-state.ts';
 
 /** Time for an election among members that are ready for it. */

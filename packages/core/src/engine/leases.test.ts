@@ -49,7 +49,7 @@ describe('a member that is cut off from its peers', () => {
     scene.cutOff(scene.leader);
     const answers = [];
     for (let ms = 0; ms < 12_000; ms += 500) {
-      scene.leader.member.pipeline.sessions.expireNow(old.client.session);
+      scene.leader.member.pipeline.expireNow(old.client.session);
       answers.push(scene.leader.connect(old.client.welcome));
       scene.pass(500);
     }

@@ -1,12 +1,15 @@
-// Takes a member's clients from one role to the next. The pipeline lives as long as their connections: it is replaced
-// only where they cannot wait for the next leader, or go on under it (leader-wait.ts).
+// A member's clients, as Zab sees them: this file takes them from one role to the next, and hands Zab the pipeline's side
+// of that role. The pipeline lives as long as their connections. It is replaced only where they cannot wait for the next
+// leader, or go on under it (leader-wait.ts).
 
-import type { HandOver } from '@corral/protocol';
+import type { HandOver, SessionId } from '@corral/protocol';
+import type { LeaderClients, LearnerClients } from '../contract/clients.ts';
 import type { EnsembleHost } from '../contract/effects.ts';
 import type { Ordering } from '../pipeline/context/ordering.ts';
 import type { Pipeline } from '../pipeline/pipeline.ts';
 import type { ZabNode } from '../zab/zab-node.ts';
 import type { Dismissal } from '../zab/zab-stats.ts';
+import type { Clients } from '../zab/zab.ts';
 import { LeaderWait } from './leader-wait.ts';
 
 interface ServingMember {
@@ -26,7 +29,7 @@ const dismissals: Readonly<Record<Dismissal, string>> = {
 const countSessions = ({ ctx }: Pipeline): number =>
   [...ctx.connections.values()].filter(({ session, state }) => session !== undefined && state !== 'gone').length;
 
-export class MemberClients {
+export class MemberClients implements Clients {
   readonly #member: ServingMember;
   readonly #host: EnsembleHost;
   /** Defined between two roles, while connections are kept. */
@@ -43,6 +46,34 @@ export class MemberClients {
     this.#host = host;
   }
 
+  // Within a role.
+
+  get asLeader(): LeaderClients | undefined {
+    return this.#member.pipeline.leading;
+  }
+
+  get asLearner(): LearnerClients | undefined {
+    return this.#member.pipeline.learning;
+  }
+
+  get bytesInFlight(): number {
+    return this.#member.pipeline.bytesInFlight;
+  }
+
+  get heldBytes(): number {
+    return this.#member.pipeline.heldBytes;
+  }
+
+  moved(session: SessionId): void {
+    this.#member.pipeline.sessions.movedAway(session);
+  }
+
+  expireSessions(): void {
+    this.#member.pipeline.expireSessions();
+  }
+
+  // From one role to the next.
+
   announce(handOver: HandOver): void {
     this.#handOver = handOver;
   }
@@ -51,7 +82,7 @@ export class MemberClients {
   roleEnded(mayWait: boolean): void {
     const { pipeline, zab } = this.#member;
     const { now, formerLease, replacement } = zab.local;
-    const { kind } = pipeline.ordering;
+    const kind = pipeline.roleKind;
     const handOver = this.#handOver;
     this.#handOver = undefined;
     if (kind === 'leading' || kind === 'learning')
@@ -128,7 +159,7 @@ export class MemberClients {
 
   #changed(keepsClients: boolean): void {
     const { pipeline, zab } = this.#member;
-    const { kind } = pipeline.ordering;
+    const kind = pipeline.roleKind;
     this.#host.probe?.sessions?.roleChanged(kind === 'leading' || kind === 'learning', zab.local.now, keepsClients);
   }
 }

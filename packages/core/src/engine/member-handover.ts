@@ -79,7 +79,7 @@ export class MemberHandover {
 
     // Only a leader has a `handOver`. It names a successor only if a quorum will hear of it and follow.
     const successor = handOver?.successor(next, stays ? 'stays' : 'stops');
-    const announcement = successor === undefined ? undefined : handOver?.finish(successor, pipeline.owners);
+    const announcement = successor === undefined ? undefined : handOver?.finish(successor, pipeline.sessions.owners);
     if (announcement !== undefined && stays) {
       this.#clients.announce(announcement);
       return zab.resign(reason, restMs, successor);

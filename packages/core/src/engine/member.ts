@@ -116,7 +116,7 @@ export class Member extends Engine implements Application {
     if (role?.kind !== 'leading' || !role.isServing) return super.whyNotHandOverTo(sid);
     return this.isHandingOver
       ? 'another handover is in progress'
-      : whyNotSuccessor(role, sid, this.pipeline.owners.size);
+      : whyNotSuccessor(role, sid, this.pipeline.sessions.owners.size);
   }
 
   beginHandOver(reason: string, next: NextLeader = 'self', restMs = 0): void {
@@ -211,7 +211,7 @@ export class Member extends Engine implements Application {
   deliver(entry: Entry): boolean | undefined {
     const { header, txn, digest } = readTxnPayload(entry.payload, 0, entry.payload.length, 'inPlace');
     this.pipeline.deliver(header, txn);
-    if (this.pipeline.ordering.kind === 'learning') {
+    if (this.pipeline.roleKind === 'learning') {
       this.zab.local.pace.ageMs = this.wall - header.time;
       this.#host.probe?.applied?.('learner', Math.max(0, this.wall - header.time), header.zxid);
       this.snapshots.committed(1, this.zab.disk.batches.bytesAppended, this.state);
@@ -223,7 +223,7 @@ export class Member extends Engine implements Application {
   doubt(): void {
     this.pipeline.connections.isWithheld = true;
     this.clients.dismissWaiting('other');
-    this.pipeline.learner.requestDigests();
+    this.pipeline.requestDigests();
   }
 
   trust(): void {
@@ -303,7 +303,7 @@ export class Member extends Engine implements Application {
 
   request(learner: number, request: ForwardedRequest, identities: Identities): void {
     if (this.#handover.isTooLateForRequests(this.now)) return; // the handover then disconnects its client
-    this.pipeline.proposals?.request(learner, request, identities?.filter(isIdentity) ?? null);
+    this.pipeline.leading?.request(learner, request, identities);
   }
 
   get treeBytes(): number {
@@ -353,6 +353,3 @@ export class Member extends Engine implements Application {
 
 /** Takes the entries out of the state, which would otherwise keep them in memory for its whole life. */
 const historyOf = ({ base, entries }: RestoredState): RestoredHistory => ({ base, entries: entries.splice(0) });
-
-const isIdentity = (id: { scheme: string | null; id: string | null }): id is { scheme: string; id: string } =>
-  id.scheme !== null && id.id !== null;

@@ -50,7 +50,7 @@ describe.each(pairs)('a session moves from the %s to the %s', (from, to) => {
     const { cluster, ...nodes } = ensemble(like !== 'Corral');
     const before = nodes[from].connect();
     if (like === 'Apache') {
-      vi.spyOn(nodes[from].member.pipeline.learner, 'moved').mockReturnValue();
+      vi.spyOn(nodes[from].member.clients, 'moved').mockReturnValue();
       vi.spyOn(nodes[from].zab.roster, 'isAllCorral', 'get').mockReturnValue(false);
     }
     // A member that has applied the logged move would close the old connection at once.

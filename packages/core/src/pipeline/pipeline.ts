@@ -1,38 +1,42 @@
-// The request pipeline of one server: admit -> prepare -> (Zab) -> apply -> reply. This file wires up its parts. Writes
-// go through proposals.ts on a leader or standalone server, and through learner-side.ts on a learner.
+// The request pipeline of one server: admit -> prepare -> (Zab) -> apply -> reply. This file wires up its parts, and is
+// the only one that knows which role is the current one (roles/role.ts).
 
 import { errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId, Zxid } from '@corral/protocol';
 import { ChurnMap } from '../base/churn-map.ts';
-import type { Host } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
-import type { Txn, TxnHeader } from '../log/txn.ts';
+import type { Host } from '../contract/effects.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
+import type { Txn, TxnHeader } from '../log/txn.ts';
+import { newSessionId } from '../sessions/session-id.ts';
+import { SessionTable } from '../sessions/session-table.ts';
+import type { Session } from '../sessions/session-table.ts';
 import type { State } from '../state/state.ts';
-import { Admission } from './requests/admit.ts';
-import type { Next } from './requests/admit.ts';
 import { CachedReads } from './clients/cached-reads.ts';
-import type { Connection, DeferredFrame } from './connection/connection.ts';
 import { Connections, expireHandshakes } from './clients/connections.ts';
-import type { Context } from './context/context.ts';
-import { newContext } from './context/new-context.ts';
-import type { SessionClaims } from './connection/session-claims.ts';
-import { SessionOwners } from './connection/session-owners.ts';
-import type { LearnerSide } from './writes/learner-side.ts';
+import { Handshakes } from './clients/handshakes.ts';
+import type { Connection, DeferredFrame } from './connection/connection.ts';
 import { connectionBytes } from './connection/memory-budget.ts';
-import { WatchNotifier } from './writes/notify.ts';
-import type { Ordering } from './context/ordering.ts';
-import type { Proposals } from './writes/proposals.ts';
-import type { Sessions } from './clients/sessions.ts';
 import { costs } from './connection/work-budget.ts';
-import { inFlightBytesMax } from './writes/write-queue.ts';
-import type { WritesInFlight } from './writes/write-queue.ts';
+import type { Context } from './context/context.ts';
+import { newContext, roleContext } from './context/new-context.ts';
+import type { Ordering } from './context/ordering.ts';
 import { isKeeperWrite } from './keeper-format/lowering.ts';
 import { keeperHandlers } from './keeper/handlers.ts';
 import { serverOpcode } from './keeper/prepare.ts';
 import { VirtualNodes } from './keeper/virtual-nodes.ts';
-import { RoleStages } from './role-stages.ts';
-import type { Continuity, SharedStages } from './role-stages.ts';
+import { Admission } from './requests/admit.ts';
+import type { Next } from './requests/admit.ts';
+import { LeaderlessRole } from './roles/leaderless-role.ts';
+import { LeadingRole } from './roles/leading-role.ts';
+import { LearningRole } from './roles/learning-role.ts';
+import { closeUnrepeatable, closeUnsettled, expectAnswers, resubmit } from './roles/role-change.ts';
+import type { Continuity } from './roles/role-change.ts';
+import type { LastingParts, PipelineRole } from './roles/role.ts';
+import { Sessions } from './sessions/sessions.ts';
+import { WatchNotifier } from './writes/notify.ts';
+import { inFlightBytesMax } from './writes/write-queue.ts';
+import type { WritesInFlight } from './writes/write-queue.ts';
 
 const refusesKeeperWrites = (ordering: Ordering): boolean =>
   ordering.kind === 'learning' && ordering.leader.acceptsKeeperWrites !== true;
@@ -41,58 +45,68 @@ export class Pipeline implements Next {
   readonly ctx: Context;
   readonly connections: Connections;
   readonly cachedReads: CachedReads;
-  readonly #holders: SessionOwners;
+  readonly sessions: Sessions;
   readonly #admission: Admission;
-  readonly #shared: SharedStages;
+  readonly #handshakes: Handshakes;
+  readonly #lasting: LastingParts;
   /** True under a leader that would ignore ClickHouse Keeper's writes, so that their clients would wait forever. */
   readonly #refusesKeeperWrites: boolean;
-  #role: RoleStages;
+  #role: PipelineRole;
 
   /** `before` passes on its statistics, rate limits and session id counter. */
   constructor(options: ReplicaOptions, host: Host, state: State, ordering: Ordering, before?: Pipeline) {
     const byId = new ChurnMap<number, Connection>();
+    const locals = new SessionTable(options.tickMs, 'local');
     const ctx = (this.ctx = newContext(options, host, state, ordering, before?.ctx, {
       connections: byId,
-      touchSession: (session) => this.#role.sessions.touchSession(session),
+      locals,
+      touchSession: (session) => this.#touch(session),
       markDirty: (connection) => this.connections.markDirty(connection),
       sendNow: () => this.connections.sendNow(),
-      disconnect: (connection) => this.connections.disconnect(connection),
+      disconnect: (connection, by) => this.connections.disconnect(connection, by),
     }));
     this.#refusesKeeperWrites = refusesKeeperWrites(ordering);
     const handlers =
       options.keeperExtensions === true ? keeperHandlers(new VirtualNodes(ctx, !this.#refusesKeeperWrites)) : undefined;
     const admission = (this.#admission = new Admission(ctx, this, handlers));
-    const moved = (id: SessionId, from: number): void =>
-      this.ordering.kind === 'leading' ? this.ordering.moved?.(id, from) : undefined;
-    const holders = (this.#holders = new SessionOwners(options.serverId, ctx.disconnect, moved));
-    this.connections = new Connections(byId, { ctx, ordering: () => this.ordering, admission, holders, load: this });
+    const sessions = (this.sessions = new Sessions(ctx, locals, (id, from) => this.leading?.tellMoved(id, from)));
+    this.connections = new Connections(byId, { ctx, role: () => this.#role, admission, sessions, load: this });
     this.cachedReads = new CachedReads(ctx, this.connections);
-    this.#shared = { ctx, admission, holders, connections: this.connections };
-    this.#role = new RoleStages(this.#shared, ordering);
+    this.#handshakes = new Handshakes(ctx, sessions);
+    this.#lasting = { ctx, admission, sessions, unstall: () => this.connections.resumeLater() };
+    this.#role = this.#newRole(ordering);
     state.announceTo(new WatchNotifier(ctx));
   }
 
-  get ordering(): Ordering {
-    return this.#role.ordering;
+  // The role. Only the engine asks for a particular one, to connect it to Zab.
+
+  get roleKind(): Ordering['kind'] {
+    return this.#role.kind;
   }
 
-  get sessions(): Sessions {
-    return this.#role.sessions;
+  get leading(): LeadingRole | undefined {
+    return this.#role instanceof LeadingRole ? this.#role : undefined;
   }
 
-  get proposals(): Proposals | undefined {
-    return this.#role.proposals;
+  get learning(): LearningRole | undefined {
+    return this.#role instanceof LearningRole ? this.#role : undefined;
   }
 
-  get learner(): LearnerSide {
-    return this.#role.learner;
+  #newRole(ordering: Ordering): PipelineRole {
+    this.#leaveRole(ordering);
+    if (ordering.kind !== 'closed') this.sessions.restart();
+    if (ordering.kind === 'leading') return new LeadingRole(this.#lasting, ordering);
+    if (ordering.kind === 'learning') return new LearningRole(this.#lasting, ordering);
+    return new LeaderlessRole(this.#lasting, ordering.kind);
   }
 
-  get claims(): SessionClaims {
-    return this.#role.claims;
+  /** Forgets the pending changes of the last role, and those of its writes that no client waits for. */
+  #leaveRole(next: Ordering): void {
+    Object.assign(this.ctx, roleContext(this.ctx, next));
+    this.ctx.audit?.abandon('unawaited');
   }
 
-  // Changes of role that keep the connections (role-stages.ts).
+  // Changes of role that keep the connections (roles/role-change.ts).
 
   /** False if the clients must connect again. Those of ClickHouse Keeper learn only then which writes they may send. */
   suits(next: Ordering): boolean {
@@ -101,25 +115,31 @@ export class Pipeline implements Next {
   }
 
   awaitLeader(closed: Ordering): void {
-    this.#role.closeUnsettled();
-    this.#role = new RoleStages(this.#shared, closed);
-    this.#role.expectAnswers();
+    closeUnsettled(this.#lasting, this.#role);
+    this.#leaveRole(closed);
+    const role = (this.#role = new LeaderlessRole(this.#lasting, 'closed'));
+    expectAnswers(this.ctx, role.ownWrites);
   }
 
   goOn(next: Ordering, continuity: Continuity): void {
-    this.#role.closeUnrepeatable(continuity);
-    this.#holders.restart(continuity.owners);
-    this.#role = new RoleStages(this.#shared, next);
+    closeUnrepeatable(this.ctx, continuity);
+    this.sessions.resetOwners(continuity.owners);
+    this.#role = this.#newRole(next);
     this.connections.resume();
   }
 
+  /** Call after `goOn`. Returns the number of writes. */
   resubmit(): number {
-    return this.#role.resubmit();
+    const role = this.leading ?? this.learning;
+    invariant(role !== undefined, 'requests are submitted again only to an established leader');
+    return resubmit(this.ctx, role);
   }
+
+  // The load.
 
   /** Writes in flight: proposed or forwarded, and not yet committed. */
   get outstandingCount(): number {
-    return (this.proposals?.inFlight.length ?? 0) + this.learner.forwarded.count;
+    return this.#role.outstandingCount;
   }
 
   get heldBytes(): number {
@@ -128,7 +148,7 @@ export class Pipeline implements Next {
   }
 
   get bytesInFlight(): number {
-    return (this.proposals?.inFlight.bytes ?? 0) + this.learner.forwarded.bytes;
+    return this.#role.bytesInFlight;
   }
 
   /**
@@ -136,7 +156,7 @@ export class Pipeline implements Next {
    * never holds back a forwarded write, so if those counted, they could keep its own clients out for good.
    */
   get ownWrites(): Readonly<WritesInFlight> {
-    return this.proposals?.inFlight.own ?? this.learner.forwarded;
+    return this.#role.ownWrites;
   }
 
   get byteLoad(): number {
@@ -157,12 +177,7 @@ export class Pipeline implements Next {
   }
 
   get lacksLeader(): boolean {
-    return this.#role.ordering.kind === 'closed';
-  }
-
-  /** Id of the owning server, by session. Meaningful on a leader. */
-  get owners(): ReadonlyMap<SessionId, number> {
-    return this.#holders.owners;
+    return this.#role.refusal === 'noLeader';
   }
 
   // Periodic and deferred work.
@@ -171,9 +186,7 @@ export class Pipeline implements Next {
   suspend(isStalled: boolean): void {
     if (isStalled === this.connections.isSuspended) return;
     this.connections.suspend(isStalled);
-    if (isStalled) return;
-    for (const table of [this.ctx.sessions, this.ctx.locals])
-      for (const session of table.values()) table.touch(session);
+    if (!isStalled) this.sessions.touchAll();
   }
 
   /** Called at every tick: expires sessions, and connections without a handshake. */
@@ -186,7 +199,22 @@ export class Pipeline implements Next {
 
   /** No session expires while this server does not listen to its clients. */
   expireSessions(): void {
-    if (!this.connections.isSuspended && this.connections.lease.isValid) this.sessions.expire();
+    if (this.connections.isSuspended || !this.connections.lease.isValid) return;
+    const areMoreDue = this.#role.expire();
+    this.sessions.expireLocals();
+    if (areMoreDue || this.ctx.locals.hasMore) this.ctx.work.ask();
+  }
+
+  /** Expires a global session regardless of its timeout. False if it does not exist or this server is not the leader. */
+  expireNow(id: SessionId): boolean {
+    return this.leading?.expireNow(id) ?? false;
+  }
+
+  /** Closes a session for an operator. Does nothing if it is unknown, or is global and there is no leader. */
+  endSession(id: SessionId): void {
+    if (this.ctx.locals.get(id)?.scope === 'local') return this.sessions.endLocal(id, 'operator');
+    const session = this.ctx.sessions.get(id);
+    if (session?.persisted === true) this.#role.close(session);
   }
 
   /** Continues the work that exceeded the budget of the previous event loop turn. */
@@ -204,54 +232,56 @@ export class Pipeline implements Next {
   // Handlers for client requests that have passed admission.
 
   handshake(connection: Connection, body: JuteReader): void {
-    this.sessions.handshake(connection, body);
+    this.#handshakes.receive(this.#role, connection, body);
   }
 
-  localClosed(connection: Connection): void {
-    this.sessions.localClosed(connection);
+  /** A session that is being upgraded has no timeout: this server no longer keeps one, and the leader not yet. */
+  #touch(session: Session): void {
+    if (session.scope === 'global') this.#role.touch(session);
+    else if (session.scope === 'local') this.sessions.touchLocal(session);
   }
 
   write(connection: Connection, xid: number, sent: number, body: JuteReader): void {
     const opcode = this.ctx.options.keeperExtensions === true ? serverOpcode(sent, body) : sent;
     if (this.#refusesKeeperWrites && isKeeperWrite(opcode))
       return this.#admission.refuse(connection, xid, errorCodes.Unimplemented, 'keeperOperation');
-    const session = connection.session!;
-    if (session.scope === 'local' && this.sessions.writeLocal(connection, session, xid, opcode, body)) return;
-    if (this.proposals !== undefined) this.proposals.write(connection, xid, opcode, body);
-    else if (this.ordering.kind !== 'learning') this.#admission.refuse(connection, xid, errorCodes.NotReadOnly);
-    else if (opcode === opcodes.createSession) {
-      body.int();
-      this.#admission.refuse(connection, xid, errorCodes.Unimplemented);
-    } else this.learner.write(connection, xid, opcode, body);
+    if (opcode === opcodes.closeSession && connection.session!.scope === 'local') this.#closeLocal(connection, xid);
+    else this.#role.write(connection, xid, opcode, body);
+  }
+
+  /** A local session needs no transaction to close. The reply follows those of the requests in flight. */
+  #closeLocal(connection: Connection, xid: number): void {
+    this.ctx.audit?.record(connection, 'closeSession', 0);
+    connection.state = 'ending';
+    this.#admission.queue.endSession(connection, xid);
+  }
+
+  localClosed(connection: Connection): void {
+    this.sessions.endLocal(connection.session!.id, 'closed');
+    this.ctx.disconnect(connection);
   }
 
   sync(connection: Connection, xid: number, frame: () => DeferredFrame): boolean {
-    const { ordering } = this;
-    if (ordering.kind === 'readOnly') {
-      this.#admission.refuse(connection, xid, errorCodes.NotReadOnly);
-      return true;
-    }
-    if (ordering.kind === 'leading' && ordering.confirm === undefined) return false;
-    this.#role.confirm(connection, this.#admission.queue.enqueueSync(connection, frame()));
-    return true;
+    return this.#role.sync(connection, xid, frame);
   }
 
   // Applying committed transactions.
 
   /** On a leader: applies and answers all proposals up to `zxid`. */
   committed(zxid: Zxid): void {
-    this.proposals?.committed(zxid);
+    this.leading?.proposals.committed(zxid);
     this.connections.resumeWaiting();
   }
 
-  /** On a learner: applies the next committed transaction, and replies if a client of this server waits for it. */
+  /** Elsewhere: applies the next committed transaction, and replies if a client of this server waits for it. */
   deliver(header: TxnHeader, txn: Txn): void {
-    invariant(this.proposals === undefined, 'only a learner is delivered transactions from a leader');
-    invariant(header.zxid > this.ctx.tree.lastZxid, 'transactions are applied in order', header);
-    const ended = txn.kind === 'closeSession' ? this.ctx.sessions.get(header.clientId) : undefined;
-    this.learner.deliver(header, txn);
-    if (ended !== undefined) this.learner.ended(ended);
-    if (txn.kind === 'closeSession') this.#holders.ended(header.clientId);
+    this.#role.deliver(header, txn);
     this.connections.resumeLater();
+  }
+
+  /** Causes two transactions, whose digests show if the tree has diverged. Does nothing before a learner serves. */
+  requestDigests(): void {
+    const id = newSessionId(this.ctx);
+    this.learning?.requestDigests(id);
   }
 }

@@ -78,7 +78,7 @@ export class PipelineNode extends ClientHost implements Host {
     const { ctx } = this.pipeline;
     ctx.now = this.world.now;
     ctx.wall = plainOptions.startedAt + this.world.now;
-    ctx.sessions.observe(ctx.now);
+    this.pipeline.sessions.observe(ctx.now);
   }
 
   run(work: () => void): void {
@@ -171,7 +171,7 @@ export class MemoryPipelines {
         node.forwarded.push({ opcode: request.opcode, cxid: request.cxid, identities: identities?.length ?? null });
         node.up.messages.push(() => {
           if (request.opcode === opcodes.sync) this.#answerSync(node);
-          else this.leader.run(() => this.leader.pipeline.proposals?.request(number, request, identities));
+          else this.leader.run(() => this.leader.pipeline.leading?.request(number, request, identities));
         });
       },
       revalidate: (session, timeoutMs) =>
@@ -182,14 +182,14 @@ export class MemoryPipelines {
   }
 
   #answerSync(node: PipelineNode): void {
-    const done = (): void => void node.down.messages.push(() => node.run(() => node.pipeline.learner.synced()));
+    const done = (): void => void node.down.messages.push(() => node.run(() => node.pipeline.learning!.synced()));
     this.#confirmations.push({ after: this.log.length, done });
   }
 
   #revalidate(node: PipelineNode, number: number, session: SessionId, timeoutMs: number): void {
     this.leader.run(() => {
-      const isValid = this.leader.pipeline.proposals?.revalidateFor(number, session, timeoutMs) ?? false;
-      node.down.messages.push(() => node.run(() => node.pipeline.learner.revalidated(session, isValid)));
+      const isValid = this.leader.pipeline.leading?.revalidate(number, session, timeoutMs) ?? false;
+      node.down.messages.push(() => node.run(() => node.pipeline.learning!.revalidated(session, isValid)));
     });
   }
 
@@ -244,8 +244,8 @@ export class MemoryPipelines {
   /** Reports each learner's active sessions to the leader. */
   ping(): void {
     for (const learner of this.learners)
-      for (const [session] of learner.pipeline.learner.takeTouched())
-        this.leader.run(() => this.leader.pipeline.sessions.touched(session));
+      for (const [session] of learner.pipeline.learning!.takeTouched())
+        this.leader.run(() => this.leader.pipeline.leading!.touched(session));
   }
 
   /** Advances time by `ms`. Every half tick, each server gets a tick and the learners answer the leader's ping. */

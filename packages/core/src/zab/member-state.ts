@@ -3,6 +3,7 @@
 
 import { zxidZero } from '@corral/protocol';
 import type { RosterRecord, Zxid } from '@corral/protocol';
+import type { KeptSessions } from '../contract/clients.ts';
 import type { EnsembleNote, Host } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import type { Configuration } from './configuration.ts';
@@ -18,7 +19,7 @@ import { RepeatedNotes } from './throttled-log.ts';
 import { VoteRight } from './vote-right.ts';
 import type { NoVoteReason } from './vote-right.ts';
 import { ZabStats } from './zab-stats.ts';
-import type { EnsembleOptions, Epochs, KeptSessions, RestoredHistory } from './zab.ts';
+import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
 import { thresholdsOf } from '../base/thresholds.ts';
 import type { Thresholds } from '../base/thresholds.ts';
 

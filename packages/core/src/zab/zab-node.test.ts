@@ -89,8 +89,8 @@ test('a leader whose disk hangs steps down when it has no quorum without that di
 test('an answer to a ping counts once, however many packets its sessions need', () => {
   const { cluster, leader, others } = started(2);
   const client = leader.connect();
-  const { learner } = others[0].member.pipeline;
-  const { sessions } = leader.member.inspect();
+  const learner = others[0].member.pipeline.learning!;
+  const { sessions } = leader.member.inspect().state;
   const many = Array.from({ length: 100_000 }, (_, i) => [BigInt(i + 1) as SessionId, 20_000] as const);
   for (const [id, timeoutMs] of many) sessions.add(id, timeoutMs);
   learner.takeTouched = () => many.splice(0);

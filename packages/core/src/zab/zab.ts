@@ -14,7 +14,7 @@ import type {
   SessionId,
   Zxid,
 } from '@corral/protocol';
-import type { Identities, LeaderAccess, LeasedMembers } from '../contract/clients.ts';
+import type { Identities, LeaderAccess, LeaderClients, LearnerClients, LeasedMembers } from '../contract/clients.ts';
 import type { Entry, PeerAddress, PeerLink, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import type { Election } from './election/election.ts';
 import type { ReconfigRequest } from './leading/reconfiguration.ts';
@@ -133,60 +133,26 @@ export interface Lease {
   received(from: number, message: LeaseMessage): void;
 }
 
-/** What a learner's pipeline passes to its successor across a SNAP. */
-export type KeptSessions = ReadonlyMap<SessionId, { readonly heardAt: number; readonly wasWriting: boolean }>;
-
-/** The part of the pipeline that handles session traffic between leader and learners. */
+/** The application's clients. Their connections outlive a role. */
 export interface Clients {
+  /** Defined from `lead` until `stop`. */
+  readonly asLeader: LeaderClients | undefined;
+  /** Defined from `follow` until `stop`. */
+  readonly asLearner: LearnerClients | undefined;
   /** Size of the writes that are proposed or forwarded, and not yet committed. */
   readonly bytesInFlight: number;
   /** The memory of the tree and of the clients: their connections, watches, requests and unread replies. */
   readonly heldBytes: number;
-  /** Handlers for session revalidations and syncs from learners; undefined unless this server leads. */
-  readonly proposals:
-    | {
-        /** Moves a session to a learner. False if the session has expired. */
-        revalidateFor(learner: number, session: SessionId, timeoutMs: number): boolean;
-        syncFor(learner: number, session: SessionId): void;
-      }
-    | undefined;
-  readonly sessions: {
-    /** Renews the timeout of a session that a learner has reported as active. */
-    touched(session: SessionId): void;
-  };
-  /** On a leader: the sessions that each learner answers. */
-  readonly claims: {
-    claim(sid: number, session: SessionId): void;
-    /** Claims the sessions that a learner has owned since before a handover. */
-    claimOwned(sid: number): void;
-    release(sid: number, session: SessionId): void;
-    left(sid: number, answersUntil: number): void;
-  };
+  /** True between two roles, while connections are kept. */
+  readonly areWaiting: boolean;
+  /** The leader has moved a session to another server. This may arrive before `follow`. */
+  moved(session: SessionId): void;
+  /** Expires the sessions that are due, without waiting for the next tick. */
   expireSessions(): void;
-  readonly learner: {
-    readonly claims: {
-      /** Starts to keep claims, with those of the sessions that are connected already. */
-      begin(): void;
-      readonly all: readonly SessionId[];
-      /** Stops answering the sessions that had been silent for their timeout by the time `at`, and returns them. */
-      releaseSilent(at: number): readonly SessionId[];
-      /** Stops answering the sessions that may have expired while this member had no lease for `ms`. */
-      lapsed(ms: number): void;
-    };
-    revalidated(session: SessionId, isValid: boolean): void;
-    moved(session: SessionId): void;
-    /** Decides which clients a lagging learner takes. */
-    readonly gate: {
-      set(position: 'open' | 'behind' | 'recovering'): void;
-      /** The sessions that the leader knows this server to claim. */
-      keptAlive(): KeptSessions;
-      /** Goes on claiming them in the next role. */
-      expectBack(kept: KeptSessions): void;
-    };
-    /** The leader has answered the oldest sync. */
-    synced(): void;
-    takeTouched(): readonly (readonly [session: SessionId, timeoutMs: number])[];
-  };
+  /** Records the successor that a handover has named. The role ends next. */
+  announce(over: HandOver): void;
+  /** Call after `lead` or `follow`, once the kept sessions are claimed: submits their unanswered requests again. */
+  resubmit(): void;
 }
 
 /** The replicated state machine. */
@@ -217,14 +183,7 @@ export interface Application {
   lead(proposer: Proposer, members?: LeasedMembers): void;
   /** Starts serving as a learner of server `sid`. */
   follow(leader: LeaderAccess, sid: number): void;
-  /** The connections that outlive a role. */
-  readonly clients: {
-    /** Records the successor that a handover has named. The role ends next. */
-    announce(over: HandOver): void;
-    readonly areWaiting: boolean;
-    /** Call after `lead` or `follow`, once the kept sessions are claimed: submits their unanswered requests again. */
-    resubmit(): void;
-  };
+  readonly clients: Clients;
   serveReadOnly(): void;
   /** Holds new requests, finishes those in flight, and then starts a new epoch. */
   beginHandOver(reason: string, next?: 'self' | 'another'): void;
@@ -246,7 +205,6 @@ export interface Application {
   /** Defined while the server stays out of the ensemble for a stalled disk. */
   readonly stall: string | undefined;
   readonly hasAccessRules: boolean;
-  readonly pipeline: Clients;
 
   /**
    * Validates a transaction before it is logged, and returns its configuration if it is a reconfig. Throws

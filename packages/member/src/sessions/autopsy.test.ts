@@ -193,7 +193,7 @@ describe('an ensemble', () => {
   it('blames the network when heartbeats reach a follower, and their reports do not reach a leader without leases', () => {
     const { cluster, one, views } = recordedCluster({}, true);
     const client = one.connect({ timeoutMs });
-    one.member.pipeline.learner.takeTouched = () => [];
+    one.member.pipeline.learning!.takeTouched = () => [];
     for (let ms = 0; ms < 3 * timeoutMs && !client.isClosed; ms += 500) {
       ping(client);
       cluster.pass(500);

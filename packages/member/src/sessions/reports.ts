@@ -190,7 +190,7 @@ export class SessionReports {
     const visit = visits.at(-1);
     const connection = visit?.connection;
     // Only the leader knows which server owns each session.
-    const owner = engine.zab?.state === 'leading' ? engine.pipeline.owners.get(id) : undefined;
+    const owner = engine.zab?.state === 'leading' ? engine.pipeline.sessions.owners.get(id) : undefined;
     const endedHere = end !== undefined && visit?.report(visit.lastHeardAt, Math.round).closedBy === 'end';
     return {
       id: formatSessionId(id),

@@ -92,7 +92,7 @@ export class Following implements LeaderAccess {
     for (let next = this.#due.at(0); next !== undefined; next = this.#due.at(0)) {
       if (next !== 'sync' && next > this.durable) return;
       this.#due.shift();
-      if (next === 'sync') app.pipeline.learner.synced();
+      if (next === 'sync') app.clients.asLearner?.synced();
       else this.#deliver(next);
     }
   }

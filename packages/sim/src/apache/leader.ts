@@ -176,7 +176,7 @@ export class ApacheLeader implements Role {
   }
 
   #serve(peer: Peer, packet: QuorumPacket): void {
-    const { pipeline } = this.#parts.app;
+    const clients = this.#parts.app.clients.asLeader!;
     switch (packetNames.get(packet.type)) {
       case 'ack':
         peer.acked.add(packet.zxid);
@@ -184,11 +184,11 @@ export class ApacheLeader implements Role {
       case 'request':
         return this.#broadcast!.request(peer, packet);
       case 'ping':
-        for (const { session } of readTouches(packet.data)) pipeline.sessions.touched(session);
+        for (const { session } of readTouches(packet.data)) clients.touched(session);
         return;
       case 'revalidate': {
         const { session, timeoutMs } = readRevalidateRequest(packet.data);
-        const valid = pipeline.proposals!.revalidateFor(peer.sid, session, timeoutMs);
+        const valid = clients.revalidate(peer.sid, session, timeoutMs);
         return peer.line.send('revalidate', zxidNone, (out) => writeRevalidateReply(out, { session, valid }));
       }
       default:

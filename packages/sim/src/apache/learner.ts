@@ -185,7 +185,7 @@ export class ApacheLearner implements Role {
   }
 
   #serve(name: PacketName | undefined, { zxid, data }: QuorumPacket): void {
-    const { learner } = this.#parts.app.pipeline;
+    const learner = this.#parts.app.clients.asLearner!;
     if (name === 'ping') {
       const touches = learner.takeTouched().map(([session, timeoutMs]) => ({ session, timeoutMs }));
       this.#line.send('ping', zxid, (out) => writeTouches(out, touches));

@@ -182,7 +182,7 @@ export class Machine {
     if (this.#lagMs > 0 && this.engine?.zab?.isServing === true)
       link.delay ??= new CommitDelay(this.#time, {
         deliver: (bytes) => this.#step({ ...body, bytes, start: 0, end: bytes.length }),
-        isResuming: (session) => this.engine?.pipeline.learner.isRevalidating(session) === true,
+        isResuming: (session) => this.engine?.pipeline.learning?.isRevalidating(session) === true,
       });
     if (link.delay === undefined) this.#step(body);
     else link.delay.received(body.bytes, body.start, body.end, this.#lagMs);
@@ -227,7 +227,7 @@ export class Machine {
   expire(session: bigint): boolean {
     if (this.engine === undefined || this.isPaused) return false;
     this.input({ kind: 'tick' }); // advances the engine's clock first
-    const isDone = this.engine.pipeline.sessions.expireNow(session as never);
+    const isDone = this.engine.pipeline.expireNow(session as never);
     this.input({ kind: 'tick' });
     return isDone;
   }

@@ -111,7 +111,7 @@ export class DiskServer extends BaseServer implements TestedServer {
     const host = this.#running?.server.host;
     if (host === undefined) return false;
     host.step({ kind: 'tick' });
-    const isDone = host.engine.pipeline.sessions.expireNow(session as SessionId);
+    const isDone = host.engine.pipeline.expireNow(session as SessionId);
     host.step({ kind: 'tick' });
     return isDone;
   }

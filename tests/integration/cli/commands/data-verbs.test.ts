@@ -82,7 +82,7 @@ describe('corral create -m ephemeral', () => {
     });
     const { ephemeralOwner } = (await json('stat', '/with-session')) as { ephemeralOwner: string };
     const { host } = corral.server.server;
-    host.engine.pipeline.sessions.expireNow(BigInt(ephemeralOwner) as never);
+    host.engine.pipeline.expireNow(BigInt(ephemeralOwner) as never);
     host.step({ kind: 'tick' });
     expect(await creating).toMatchObject({ code: 1, err: expect.stringContaining('SessionExpired') as string });
     expect((await corral(['stat', '/with-session'])).code).toBe(5);

@@ -45,7 +45,7 @@ it('a follower reports the move and the expiry, which it fetches from the leader
   expect(listed).toMatchObject({ sessions: [{ server: 2, watches: 0 }], unheard: [{ server: 3 }] });
   const { host } = leader.server;
   host.step({ kind: 'tick' });
-  host.engine.pipeline.sessions.expireNow(sessionId as SessionId);
+  host.engine.pipeline.expireNow(sessionId as SessionId);
   host.step({ kind: 'tick' });
   await until(() => follower.server.facts.sessions.view(sessionId as SessionId).session?.end);
 

@@ -48,7 +48,7 @@ it('a session that was ended by force is replaced', async () => {
   const { host } = server.server;
   await server.http.call('GET /node', root);
   const [{ session }] = viewOf(server).connections.values();
-  host.engine.pipeline.sessions.expireNow(session!.id);
+  host.engine.pipeline.expireNow(session!.id);
   host.step({ kind: 'tick' });
   await until(() => viewOf(server).sessions.size === 0);
   await server.http.call('POST /node', { query: { path: '/a' }, body: {} });

@@ -114,16 +114,16 @@ describe('a session at a learner', () => {
     const world = new MemoryPipelines(2);
     const [here, there] = world.learners;
     const client = here.connect();
-    expect(here.pipeline.learner.takeTouched()).toEqual([[client.session, 10_000]]);
-    expect(there.pipeline.learner.takeTouched()).toEqual([[client.session, 10_000]]);
-    expect(here.pipeline.learner.takeTouched()).toEqual([]);
+    expect(here.pipeline.learning!.takeTouched()).toEqual([[client.session, 10_000]]);
+    expect(there.pipeline.learning!.takeTouched()).toEqual([[client.session, 10_000]]);
+    expect(here.pipeline.learning!.takeTouched()).toEqual([]);
     client.exists('/');
-    expect([here.pipeline.learner.takeTouched(), there.pipeline.learner.takeTouched()]).toEqual([
+    expect([here.pipeline.learning!.takeTouched(), there.pipeline.learning!.takeTouched()]).toEqual([
       [[client.session, 10_000]],
       [],
     ]);
     client.call('closeSession', {});
-    expect([here.pipeline.learner.takeTouched(), there.pipeline.learner.takeTouched()]).toEqual([[], []]);
+    expect([here.pipeline.learning!.takeTouched(), there.pipeline.learning!.takeTouched()]).toEqual([[], []]);
   });
 
   test('is not created with an id that another server has issued: its client must retry', () => {
@@ -133,7 +133,7 @@ describe('a session at a learner', () => {
     Object.assign(two.pipeline.ctx.sessionIds, { take: () => first.session });
     two.down.isHeld = true; // the second learner has not learned of the first session
     two.state.sessions.remove(first.session);
-    world.leader.pipeline.proposals!.request(
+    world.leader.pipeline.leading!.request(
       1,
       { session: first.session, cxid: 0, opcode: opcodes.createSession, body: intBody(4000) },
       null,
@@ -158,7 +158,7 @@ test('a revalidation reply for a closed connection changes nothing', () => {
   learner.down.isHeld = false;
   world.settle();
   const resumed = learner.reconnect(client);
-  learner.run(() => learner.pipeline.learner.revalidated(client.session, true));
+  learner.run(() => learner.pipeline.learning!.revalidated(client.session, true));
   expect(resumed.exists('/').err).toBe(Ok);
 });
 

@@ -181,13 +181,13 @@ describe('a session that is ended on demand', () => {
     const [owner, other] = [world.connect(), world.connect()];
     owner.create('/e', { flags: 1 });
     const { pipeline } = world.replica;
-    expect(pipeline.sessions.expireNow(owner.session)).toBe(true);
-    expect(pipeline.sessions.expireNow(owner.session)).toBe(false);
+    expect(pipeline.expireNow(owner.session)).toBe(true);
+    expect(pipeline.expireNow(owner.session)).toBe(false);
     world.settle();
     expect(other.exists('/e').err).toBe(NoNode);
     expect(owner.isClosed).toBe(true);
     expect(world.notes).toEqual([{ kind: 'sessionExpired', session: owner.session }]);
-    expect(pipeline.sessions.expireNow(owner.session)).toBe(false);
+    expect(pipeline.expireNow(owner.session)).toBe(false);
   });
 });
 

@@ -4,12 +4,13 @@ import type { JuteWriter } from '@corral/protocol';
 import type { State } from '../../state/state.ts';
 import type { ReadView } from '../../tree/read-view.ts';
 import type { WatchTable } from '../../watches/watch-table.ts';
-import type { Session, SessionTable } from '../../sessions/session-table.ts';
+import type { Session, SessionView } from '../../sessions/session-table.ts';
 import type { SessionIds } from '../../sessions/session-id.ts';
 import type { Permissions } from '../../acl/permissions.ts';
 import type { SchemeTable } from '../../acl/schemes.ts';
 import type { Host, Limit } from '../../contract/effects.ts';
 import type { ReplicaOptions } from '../../contract/options.ts';
+import type { Closer } from '../../contract/probe.ts';
 import type { Arena } from './arena.ts';
 import type { Audit } from './audit.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -32,9 +33,10 @@ export interface Context {
   readonly tree: ReadView;
   /** Like `access` and `epoch`, it is replaced when the role changes. */
   outstanding: Outstanding;
-  readonly sessions: SessionTable;
+  /** Only sessions/sessions.ts changes this table and the next. */
+  readonly sessions: SessionView;
   /** Local sessions, which no other server knows. */
-  readonly locals: SessionTable;
+  readonly locals: SessionView;
   /** Session id generator. It outlives the pipeline, so that no id is issued twice after a role change. */
   readonly sessionIds: SessionIds;
   readonly passwords: SessionPasswords;
@@ -75,5 +77,5 @@ export interface Context {
   /** Flushes all connections, or bounds the output that is held back, without waiting for the end of the step. */
   sendNow(): void;
   /** Closes a connection after its buffered replies. The session stays alive. */
-  readonly disconnect: (connection: Connection) => void;
+  readonly disconnect: (connection: Connection, by?: Closer) => void;
 }

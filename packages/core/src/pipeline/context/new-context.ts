@@ -11,7 +11,6 @@ import { Throttle } from '../../limits/throttle.ts';
 import { SessionPasswords } from '../../sessions/passwords.ts';
 import type { RosterView } from '../../sessions/passwords.ts';
 import { SessionIds } from '../../sessions/session-id.ts';
-import { SessionTable } from '../../sessions/session-table.ts';
 import type { State } from '../../state/state.ts';
 import { WatchTable } from '../../watches/watch-table.ts';
 import { LongReplies } from '../connection/long-replies.ts';
@@ -24,7 +23,7 @@ import type { Context } from './context.ts';
 import type { Ordering } from './ordering.ts';
 import { Outstanding } from './outstanding.ts';
 
-type FromStages = Pick<Context, 'connections' | 'touchSession' | 'markDirty' | 'sendNow' | 'disconnect'>;
+type FromStages = Pick<Context, 'connections' | 'locals' | 'touchSession' | 'markDirty' | 'sendNow' | 'disconnect'>;
 
 const schemesOf = ({ digestSchemeEnabled, digest, superDigest, x509, sasl }: ReplicaOptions): Context['schemes'] =>
   makeSchemes({ digestEnabled: digestSchemeEnabled, digest, superDigest, x509, sasl });
@@ -68,7 +67,6 @@ export function newContext(
     state,
     tree: state.tree,
     sessions: state.sessions,
-    locals: new SessionTable(options.tickMs, 'local'),
     sessionIds: before?.sessionIds ?? new SessionIds(options.serverId, options.startedAt),
     schemes,
     watches: before?.watches ?? new WatchTable(),

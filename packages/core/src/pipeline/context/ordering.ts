@@ -1,5 +1,5 @@
-// The route of writes in each role: a leader or standalone server proposes them, a learner forwards them, and a server
-// without a leader rejects them.
+// What the engine gives the pipeline for a role: the route by which writes get their order. The pipeline builds its
+// role from it (roles/role.ts).
 
 import type { EnsembleConfig, SessionId, Zxid } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../../log/txn.ts';

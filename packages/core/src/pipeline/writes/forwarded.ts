@@ -1,5 +1,5 @@
-// Matches committed transactions with the requests that a learner has forwarded. A transaction carries only session and xid,
-// and a session may use one xid on several connections. Three rules keep a reply with its request:
+// Applies a leader's committed transactions, and answers the forwarded requests that they match. A transaction carries only
+// session and xid, and a session may use one xid on several connections. Three rules keep a reply with its request:
 //
 // - Transactions before the session's logged move are from other connections (moves.ts). Where no move is logged, the
 //   connection's first write follows a sync, whose answer separates them.
@@ -13,6 +13,11 @@ import { invariant } from '../../base/invariant.ts';
 import { txnKinds } from '../../log/txn-kinds.ts';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
 import type { Forwarded } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import type { Admission } from '../requests/admit.ts';
+import type { Sessions } from '../sessions/sessions.ts';
+import { applyAndReply, applyLearned, reportSessionTxn } from './apply.ts';
+import { isMove } from './moves.ts';
 import { findParts } from './prepare-multi.ts';
 import { canLogAll, isKeeperWrite } from '../keeper-format/lowering.ts';
 
@@ -20,7 +25,19 @@ const canBecome = (opcode: number, { kind }: Txn): boolean =>
   kind === 'error' || kind === txnKinds.get(opcode) || (kind === 'multi' && isKeeperWrite(opcode));
 const partsOf = (txn: Txn): readonly Txn[] => (txn.kind === 'multi' ? txn.parts : [txn]);
 
+interface DeliveryParts {
+  readonly ctx: Context;
+  readonly admission: Admission;
+  readonly sessions: Sessions;
+}
+
+interface Revalidations {
+  isRevalidating(id: SessionId): boolean;
+}
+
 export class ForwardedWrites {
+  readonly #parts: DeliveryParts;
+  readonly #revalidations: Revalidations;
   /**
    * Unanswered forwarded requests per session, oldest first. Those of closed connections stay, because a reconnecting
    * client may reuse their xids.
@@ -29,6 +46,11 @@ export class ForwardedWrites {
   /** Their number and total size. */
   count = 0;
   bytes = 0;
+
+  constructor(parts: DeliveryParts, revalidations: Revalidations) {
+    this.#parts = parts;
+    this.#revalidations = revalidations;
+  }
 
   has(session: SessionId): boolean {
     return this.#forwarded.has(session);
@@ -42,8 +64,47 @@ export class ForwardedWrites {
     this.bytes += asked.bytes;
   }
 
+  /** Applies the next committed transaction, and replies if a client of this server waits for it. */
+  deliver(header: TxnHeader, txn: Txn): void {
+    const { ctx, sessions } = this.#parts;
+    const id = header.clientId;
+    invariant(header.zxid > ctx.tree.lastZxid, 'transactions are applied in order', header);
+    const asked = this.#take(header, txn);
+    reportSessionTxn(ctx, header, txn, asked !== undefined);
+    if (asked === undefined) applyLearned(ctx, header, txn);
+    else if (asked.isUpgrade) this.#upgrade(asked, header, txn);
+    else this.#answer(asked, header, txn);
+    // The answer to this server's own REVALIDATE follows its move at once. Until then, a move may be that one.
+    if (isMove(header, txn) && !this.#revalidations.isRevalidating(id)) sessions.disconnect(id);
+    if (txn.kind === 'createSession') sessions.heard(ctx.sessions.get(id)!, ctx.now);
+    else if (asked?.opcode === opcodes.createSession) sessions.rejected(id);
+    if (txn.kind === 'closeSession') sessions.ended(id);
+  }
+
+  #upgrade({ connection }: Forwarded, header: TxnHeader, txn: Txn): void {
+    const { ctx, sessions } = this.#parts;
+    ctx.state.apply(header, txn);
+    sessions.upgraded(header.clientId, connection, txn.kind === 'createSession' ? 'created' : 'rejected');
+  }
+
+  #answer(asked: Forwarded, header: TxnHeader, txn: Txn): void {
+    const { ctx, admission, sessions } = this.#parts;
+    const { connection, xid, opcode, partOpcodes, receivedAt, admittedAt } = asked;
+    if (mayBeForeign(asked, txn)) ctx.disconnect(connection);
+    admission.queue.completeSyncsBefore(connection, asked);
+    applyAndReply(ctx, { connection, xid, opcode, header, txn, partOpcodes, receivedAt, admittedAt });
+    connection.hasClosedSession = txn.kind === 'closeSession';
+    if (opcode === opcodes.closeSession) ctx.disconnect(connection);
+    if (connection.state === 'gone') return;
+    // Some clients send no ping while replies arrive. But a delayed write may be a dead client's.
+    if (!ctx.throttle.budgets.delay) sessions.heard(connection.session!, ctx.now);
+    invariant(connection.waiting[0] === asked, 'a connection is answered in the order of its requests');
+    connection.waiting.shift();
+    if (connection.waiting.length > 0) admission.queue.release(connection);
+  }
+
   /** Dequeues the session's oldest forwarded request, if this transaction is its result. */
-  take(header: TxnHeader, txn: Txn): Forwarded | undefined {
+  #take(header: TxnHeader, txn: Txn): Forwarded | undefined {
     const queue = this.#forwarded.get(header.clientId);
     const oldest = queue?.[0];
     if (oldest === undefined) return undefined;
@@ -73,7 +134,7 @@ function suits({ connection, opcode, partOpcodes, body, isUpgrade }: Forwarded, 
 }
 
 /** True if a matching transaction may stem from another connection of the session. The client then gets no reply. */
-export function mayBeForeign({ connection, body }: Forwarded, txn: Txn): boolean {
+function mayBeForeign({ connection, body }: Forwarded, txn: Txn): boolean {
   if (connection.hasMoved || connection.barrier === 'sent') return true;
   if (txn.kind === 'error') return txn.code === errorCodes.SessionMoved;
   if (body === undefined) return false;

@@ -11,7 +11,7 @@ import type { Prepared, Requester } from './prepare.ts';
 import { prepareGuarded } from './prepare-guarded.ts';
 import { costs } from '../connection/work-budget.ts';
 import { accessPath } from '../../access/document.ts';
-import { keeperMulti } from '../keeper-format/lowering.ts';
+import { clientOpcode, keeperMulti } from '../keeper-format/lowering.ts';
 
 /** Opcode and start offset of each operation in a multi. There may be fifty thousand. */
 interface MultiParts {
@@ -133,10 +133,10 @@ export function multiOpcodes(body: JuteReader, multi: number): readonly number[]
 }
 
 /** True for the operations that can create an ephemeral node. */
-export const isPlainCreate = (opcode: number): boolean =>
+const isPlainCreate = (opcode: number): boolean =>
   opcode === opcodes.create || opcode === opcodes.create2 || opcode === opcodes.createIfNotExists;
 
-export function multiCreatesEphemeral(body: JuteReader, multi: number): boolean {
+function multiCreatesEphemeral(body: JuteReader, multi: number): boolean {
   const { starts, opcodes: asked } = findParts(body, multi);
   return asked.some((opcode, i) => {
     body.at = starts[i];
@@ -213,4 +213,18 @@ function skipCreateTtl(body: JuteReader): number {
   body.longNumber();
   if (flags === createModes.ttl || flags === createModes.sequentialTtl) return opcodes.createTTL;
   return flags === createModes.container ? opcodes.createContainer : opcodes.create;
+}
+
+/** True if the write needs a global session. Does not advance `body`. */
+export function asksForEphemeral(opcode: number, body: JuteReader): boolean {
+  const at = body.at;
+  try {
+    if (clientOpcode(opcode) === opcodes.multi) return multiCreatesEphemeral(body, opcode);
+    return isPlainCreate(opcode) && createsEphemeral(body);
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    return false; // the prepare stage reports the malformed request
+  } finally {
+    body.at = at;
+  }
 }

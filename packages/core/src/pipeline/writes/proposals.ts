@@ -1,34 +1,21 @@
 // Writes on a leader or standalone server: each is prepared, given a zxid and proposed, then applied and answered once
-// committed. A forwarded write is answered by its learner, from the transaction.
+// committed. A forwarded write is answered by its learner, from the transaction. Whether its session may write at all
+// is decided before, in roles/leading-role.ts.
 
-import {
-  JuteReader,
-  ProtocolError,
-  encodeText,
-  errorCodes,
-  formatEnsembleConfig,
-  limits,
-  opcodes,
-  systemPaths,
-} from '@corral/protocol';
-import type { EnsembleConfig, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
+import { encodeText, errorCodes, formatEnsembleConfig, formatZxid, opcodes, systemPaths } from '@corral/protocol';
+import type { EnsembleConfig, ForwardedRequest, JuteReader, SessionId, Zxid } from '@corral/protocol';
 import { nextTxnZxid } from '../../base/continuity.ts';
-import type { Room } from '../../acl/permissions.ts';
-import type { Session } from '../../sessions/session-table.ts';
-import type { Identity } from '../../acl/schemes.ts';
 import { invariant } from '../../base/invariant.ts';
 import { fitsInto, txnBytes } from '../../log/txn-size.ts';
 import { reportLongTxn } from '../requests/limits.ts';
 import type { Txn } from '../../log/txn.ts';
-import type { Connection, Forwarded, KeptRequest, Write } from '../connection/connection.ts';
+import type { Connection, KeptRequest, Write } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
-import { commitWrite } from './commit.ts';
-import type { CommitParts } from './commit.ts';
-import { EndedSessions } from './ended-sessions.ts';
+import type { Admission } from '../requests/admit.ts';
+import { applyAndReply, reportSessionTxn } from './apply.ts';
 import type { LeadingOrdering } from '../context/ordering.ts';
-import { keepRequest } from './kept-requests.ts';
 import { moveCxid, moveTxn } from './moves.ts';
-import { isClientsDeleteContainer, isWrite, prepareReap, prepareSingle } from './prepare.ts';
+import { isClientsDeleteContainer, prepareReap, prepareSingle } from './prepare.ts';
 import type { Requester } from './prepare.ts';
 import { planReconfiguration } from './prepare-reconfig.ts';
 import { prepareMulti } from './prepare-multi.ts';
@@ -48,12 +35,12 @@ const asTxn = (prepared: Txn | number): Txn =>
 const hasDigest = (txn: Txn): boolean =>
   txn.kind === 'error' ? txn === moveTxn : txn.kind !== 'closeSession' || txn.paths !== null;
 
-/** The ACLs of a request must fit the size limit of a transaction. */
-const aclRoomOf = ({ options }: Context): Room => ({ bytes: options.fieldBytesMax });
-
-/** The pipeline components that the leader's write path calls; pipeline.ts wires them up. */
-export interface ProposalParts extends CommitParts {
+export interface ProposalParts {
+  readonly ctx: Context;
+  readonly admission: Admission;
   readonly prepareKeeperWrite: (ctx: Context, by: Requester, body: JuteReader, opcode: number) => PreparedMulti;
+  /** Called when a closeSession has been applied. */
+  readonly sessionClosed: (id: SessionId) => void;
 }
 
 export class Proposals {
@@ -61,8 +48,8 @@ export class Proposals {
   readonly #ctx: Context;
   readonly #leading: LeadingOrdering;
   readonly #inFlight = new WriteQueue();
-  readonly #ended = new EndedSessions();
   readonly #limit: TreeLimit;
+  /** Never decreases. The writes in flight are those after the tree's last zxid, up to this one. */
   #lastProposed: Zxid;
   #admittedAt = 0;
   /** The copy of the client's request that is being proposed, if a later leader may need it. */
@@ -78,11 +65,11 @@ export class Proposals {
     this.#lastProposed = leading.lastZxid;
   }
 
-  get inFlight(): Readonly<Pick<WriteQueue, 'length' | 'bytes' | 'own'>> {
+  get inFlight(): Readonly<Pick<WriteQueue, 'length' | 'bytes' | 'own' | 'afterAll'>> {
     return this.#inFlight;
   }
 
-  // Creating, moving and expiring global sessions.
+  // The transactions of a session's life.
 
   /** Proposes a createSession. `connection` gets its handshake reply on commit. */
   openSession(connection: Connection | undefined, id: SessionId, cxid: number, timeoutMs: number): void {
@@ -90,11 +77,8 @@ export class Proposals {
     this.#submit(connection, cxid, opcodes.createSession, id, { kind: 'createSession', timeoutMs });
   }
 
-  closeSession(connection: Connection | undefined, xid: number, id: SessionId): void {
-    // The close may be committed by the next leader, while this one still has its lease.
-    const holder = this.#parts.holders.get(id);
-    if (holder !== undefined && holder !== connection) this.#ctx.disconnect(holder);
-    this.#begin();
+  closeSession(connection: Connection | undefined, xid: number, id: SessionId, kept?: KeptRequest): void {
+    this.#begin(kept);
     const { options, outstanding, thresholds } = this.#ctx;
     const { count, paths } = outstanding.endSession(id, options.closeSessionPaths ? thresholds.listedBytesMax : -1);
     this.#ctx.work.spend(count * costs.ended);
@@ -106,158 +90,24 @@ export class Proposals {
     this.#submit(connection, xid, opcodes.closeSession, id, isListed ? txn : { kind: 'closeSession', paths: null });
   }
 
-  /** Renews a resumed session, and proposes the record of its move. False if this server logs none. */
-  resume({ id, timeoutMs: before, loggedTimeoutMs }: Session, timeoutMs: number): boolean {
-    this.#ctx.sessions.add(id, timeoutMs);
-    if (this.#leading.areMovesLogged !== true) return false;
-    if (timeoutMs !== before || timeoutMs !== loggedTimeoutMs) this.openSession(undefined, id, moveCxid, timeoutMs);
+  /** Proposes the record that a session has been resumed (moves.ts). */
+  moveSession(id: SessionId): void {
     this.#begin();
     this.#submit(undefined, moveCxid, opcodes.ping, id, moveTxn);
-    return true;
-  }
-
-  /** Calls back once all proposals so far are committed, and no other leader can have committed any. */
-  whenCommitted(done: () => void): void {
-    if (this.#leading.confirm === undefined) this.#inFlight.afterAll(done);
-    else this.#leading.confirm(done);
-  }
-
-  // Write requests from clients and learners.
-
-  /** Handles a write from a client of this server. */
-  write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
-    this.#request =
-      this.#leading.areMovesLogged === true ? keepRequest(this.#ctx, connection, opcode, body) : undefined;
-    if (!this.#write(connection, xid, opcode, body, connection.identities))
-      this.#parts.admission.refuse(connection, xid, errorCodes.Unimplemented);
-  }
-
-  /** Proposes a write that an earlier leader has lost. Like a forwarded one, it always results in a transaction. */
-  repeat({ connection, xid, request }: Forwarded): void {
-    const { opcode, bytes, start, end, identities } = request!;
-    const body = new JuteReader(bytes, start, end, this.#ctx.options.fieldBytesMax);
-    this.#request = undefined;
-    this.#orRefuse(connection, { session: connection.session!.id, cxid: xid, opcode }, () =>
-      this.#write(connection, xid, opcode, body, identities) ? 0 : errorCodes.Unimplemented,
-    );
-  }
-
-  #write(
-    connection: Connection,
-    xid: number,
-    opcode: number,
-    body: JuteReader,
-    identities: readonly Identity[],
-  ): boolean {
-    const session = connection.session!;
-    invariant(!session.closing, 'a session that is closing has no open connection');
-    if (opcode === opcodes.closeSession) {
-      session.closing = true;
-      connection.state = 'ending';
-      this.closeSession(connection, xid, session.id);
-      return true;
-    }
-    const ephemeralRefusal = session.scope === 'global' ? 0 : errorCodes.EphemeralOnLocalSession;
-    const by = { session: session.id, identities, ephemeralRefusal, aclRoom: aclRoomOf(this.#ctx) };
-    return this.#propose(connection, xid, opcode, by, body);
-  }
-
-  /** Handles a write that a learner has forwarded. It always results in a transaction. */
-  request(learner: number, request: ForwardedRequest, identities: readonly Identity[] | null): void {
-    if (!isWrite(request.opcode) && !(isKeeperWrite(request.opcode) && this.#ctx.options.keeperExtensions === true))
-      return;
-    this.#ctx.audit?.forwarded(request, identities ?? []);
-    this.#orRefuse(undefined, request, () => this.#forwarded(learner, request, identities));
-  }
-
-  /** Proposes an error, unless `propose` returns 0. */
-  #orRefuse(connection: Connection | undefined, request: Omit<ForwardedRequest, 'body'>, propose: () => number): void {
-    let code: number;
-    try {
-      code = propose();
-    } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error;
-      code = errorCodes.MarshallingError;
-    }
-    if (code === 0) return;
-    this.#begin();
-    this.#submit(connection, request.cxid, clientOpcode(request.opcode), request.session, { kind: 'error', code });
-  }
-
-  /** Proposes a forwarded write and returns 0, or returns an error code. */
-  #forwarded(learner: number, request: ForwardedRequest, identities: readonly Identity[] | null): number {
-    const { sessions, options } = this.#ctx;
-    const { session: id, cxid, opcode } = request;
-    // The learner has applied its own jute.maxbuffer, which may be larger than this server's.
-    const body = new JuteReader(request.body, 0, request.body.length, limits.learnerFieldBytesMax);
-    const session = sessions.get(id);
-    if (opcode === opcodes.createSession) return this.#openFor(learner, id, cxid, body.int());
-    if (session === undefined ? !this.#ended.mayBeLocal(id, options) : session.closing)
-      return errorCodes.SessionExpired;
-    if (session !== undefined) {
-      if (!this.#parts.holders.owns(id, learner)) return errorCodes.SessionMoved;
-      // The learner's report of its live clients may wait behind this write. But a delayed write may be a dead client's.
-      if (!this.#ctx.throttle.budgets.delay) sessions.touch(session);
-      if (opcode === opcodes.closeSession) {
-        session.closing = true;
-        this.closeSession(undefined, cxid, id);
-        return 0;
-      }
-    } else if (opcode === opcodes.closeSession) return errorCodes.SessionExpired;
-    // Only a server's own requests lack identities, and without them no ACL can be checked.
-    if (identities === null) return errorCodes.MarshallingError;
-    const ephemeralRefusal = session === undefined ? errorCodes.SessionExpired : 0;
-    const by = { session: id, identities, ephemeralRefusal, aclRoom: aclRoomOf(this.#ctx) };
-    return this.#propose(undefined, cxid, opcode, by, body) ? 0 : errorCodes.Unimplemented;
-  }
-
-  /** Creates a session for a learner. If two servers issued the same id, the second client has to retry. */
-  #openFor(learner: number, id: SessionId, cxid: number, timeoutMs: number): number {
-    const { sessions, locals } = this.#ctx;
-    if (id === 0n) return errorCodes.BadArguments; // ephemeralOwner 0 means a persistent node
-    if (sessions.get(id) !== undefined || locals.get(id) !== undefined) return errorCodes.SessionMoved;
-    sessions.add(id, timeoutMs);
-    this.#parts.holders.move(id, learner);
-    this.#parts.claims.claim(learner, id);
-    this.openSession(undefined, id, cxid, timeoutMs);
-    return 0;
-  }
-
-  /** Moves a session to a learner. False if the session has expired. */
-  revalidateFor(learner: number, id: SessionId, timeoutMs: number): boolean {
-    const { holders } = this.#parts;
-    const session = this.#ctx.sessions.get(id);
-    if (session === undefined || session.closing) return false;
-    const holder = holders.get(id);
-    holders.move(id, learner);
-    this.#parts.claims.claim(learner, id);
-    this.#ctx.host.probe?.sessions?.moved(id, learner, this.#ctx.now);
-    if (holder !== undefined) this.#ctx.disconnect(holder);
-    this.resume(session, timeoutMs);
-    return true;
-  }
-
-  /** Before a sync is answered, notifies the learner if it no longer owns the session. */
-  syncFor(learner: number, id: SessionId): void {
-    if (this.#ctx.sessions.get(id) !== undefined && !this.#parts.holders.owns(id, learner))
-      this.#leading.moved?.(id, learner);
-  }
-
-  /** Deletes a container or TTL node that is due. */
-  reap(path: string): void {
-    this.#begin();
-    const prepared = prepareReap(this.#ctx, path);
-    if (typeof prepared === 'number') return;
-    if (this.#ctx.tree.ttlMs(this.#ctx.tree.find(path)) > 0) this.#ctx.stats.ttlNodesDeleted++;
-    this.#limit.deleted(path);
-    this.#submit(undefined, 0, opcodes.deleteContainer, 0n as SessionId, prepared);
   }
 
   // Turning requests into transactions.
 
   /** Prepares and proposes a write. Returns false for an operation that clients may not send. */
-  #propose(connection: Connection | undefined, xid: number, opcode: number, by: Requester, body: JuteReader): boolean {
-    this.#begin();
+  write(
+    connection: Connection | undefined,
+    xid: number,
+    opcode: number,
+    by: Requester,
+    body: JuteReader,
+    kept: KeptRequest | undefined,
+  ): boolean {
+    this.#begin(kept);
     if (opcode === opcodes.multi || isKeeperWrite(opcode)) {
       const prepare = opcode === opcodes.multi ? prepareMulti : this.#parts.prepareKeeperWrite;
       const { txn, opcodes: parts } = prepare(this.#ctx, by, body, opcode);
@@ -273,6 +123,26 @@ export class Proposals {
     const fitting = this.#fitting(by.session, asTxn(prepared));
     this.#submit(connection, xid, opcode, by.session, this.#limit.check(by.session, fitting));
     return true;
+  }
+
+  /** Proposes an error as the result of a write. */
+  fail(
+    connection: Connection | undefined,
+    { session, cxid, opcode }: Omit<ForwardedRequest, 'body'>,
+    code: number,
+  ): void {
+    this.#begin();
+    this.#submit(connection, cxid, clientOpcode(opcode), session, { kind: 'error', code });
+  }
+
+  /** Deletes a container or TTL node that is due. */
+  reap(path: string): void {
+    this.#begin();
+    const prepared = prepareReap(this.#ctx, path);
+    if (typeof prepared === 'number') return;
+    if (this.#ctx.tree.ttlMs(this.#ctx.tree.find(path)) > 0) this.#ctx.stats.ttlNodesDeleted++;
+    this.#limit.deleted(path);
+    this.#submit(undefined, 0, opcodes.deleteContainer, 0n as SessionId, prepared);
   }
 
   /** Every server must be able to read the log, so a transaction that is too long for one of them is refused. */
@@ -294,7 +164,8 @@ export class Proposals {
 
   // Proposing transactions, and applying them once committed.
 
-  #begin(): void {
+  #begin(kept?: KeptRequest): void {
+    this.#request = kept;
     this.#admittedAt = this.#ctx.host.probe?.stamp?.('admitted') ?? 0;
     this.#ctx.outstanding.begin(nextTxnZxid(this.#lastProposed), this.#ctx.wall);
   }
@@ -331,7 +202,7 @@ export class Proposals {
       preparedAt: this.#ctx.host.probe?.stamp?.('prepared') ?? 0,
       digest,
       bytes,
-      request: connection === undefined || opcode === opcodes.createSession ? undefined : this.#request,
+      request: this.#request,
     };
     this.#inFlight.push(write);
     connection?.waiting.push(write);
@@ -346,11 +217,35 @@ export class Proposals {
     for (let write = this.#inFlight.head; write !== undefined; write = this.#inFlight.head) {
       if (write.header.zxid > zxid) break;
       this.#inFlight.shift();
-      commitWrite(this.#parts, write, this.#inFlight.length > 0);
-      if (write.txn.kind === 'closeSession' && this.#ctx.options.localSessionsEnabled === true)
-        this.#ended.add(write.header.clientId);
+      this.#commit(write);
     }
     this.#inFlight.applied(zxid);
+  }
+
+  /** Applies a write, answers it, and forgets its outstanding changes. */
+  #commit(write: Write): void {
+    const { ctx, admission, sessionClosed } = this.#parts;
+    const { connection } = write;
+    invariant(write.header.zxid > ctx.tree.lastZxid, 'transactions are applied in order', write.header);
+    if (connection !== undefined && connection.waiting[0] !== write)
+      admission.queue.completeSyncsBefore(connection, write);
+    reportSessionTxn(ctx, write.header, write.txn, connection !== undefined);
+    applyAndReply(ctx, write);
+    if (write.digest !== undefined && !ctx.tree.digest.is(write.digest)) reportWrongDigest(ctx, write);
+    ctx.outstanding.applied(write.header.zxid, write.touched);
+    ctx.outstanding.treeSize.applied(write.growth);
+    const isCounted = this.#inFlight.length > 0 || ctx.outstanding.treeSize.isSettled;
+    invariant(isCounted, 'only writes in flight count beside the tree');
+    ctx.stats.commits++;
+    if (write.txn.kind === 'create' && write.txn.ttlMs > 0) ctx.stats.ttlNodesCreated++;
+    if (write.txn.kind === 'closeSession') {
+      ctx.outstanding.sessionEnded(write.header.clientId);
+      sessionClosed(write.header.clientId);
+    }
+    if (connection === undefined || connection.state === 'gone') return;
+    invariant(connection.waiting[0] === write, 'a connection is answered in the order of its requests');
+    connection.waiting.shift();
+    if (connection.waiting.length > 0) admission.queue.release(connection);
   }
 }
 
@@ -362,4 +257,16 @@ function prepareOther(ctx: Context, by: Requester, opcode: number, body: JuteRea
     return undefined;
   }
   return prepareSingle(ctx, by, opcode, body);
+}
+
+/** Handles a proposal whose digest did not match the applied tree. This is a local defect, so stop sending digests. */
+function reportWrongDigest({ stats, host, outstanding }: Context, { header, txn }: Write): void {
+  stats.digestMismatches++;
+  stats.wrongDigestsSent++;
+  outstanding.distrustDigest();
+  const fields = { zxid: formatZxid(header.zxid), type: txn.kind };
+  const message =
+    'the digest in a proposal does not match the tree after applying it: this server sends no more digests ' +
+    'until the next epoch. Please report this line as a bug';
+  host.note({ kind: 'ensemble', level: 'error', message, fields });
 }

@@ -42,7 +42,7 @@ export class LearnerBudget {
 
   get bytesMax(): number {
     const { local, app } = this.#parts;
-    return learnerBytesMax(local.options, app.treeBytes, app.pipeline.heldBytes);
+    return learnerBytesMax(local.options, app.treeBytes, app.clients.heldBytes);
   }
 
   /** A voter of a proposed configuration counts, also while it observes. A server that awaits its addition does not. */
@@ -90,7 +90,7 @@ export class LearnerBudget {
   /** Writes in flight do not count: back pressure bounds them. */
   #holdings(): Holding[] {
     const { local, app } = this.#parts;
-    const { bytesInFlight } = app.pipeline;
+    const { bytesInFlight } = app.clients;
     const active = [...this.#leading.learners.values()].filter((one) => !one.isGone && one.whyYielded === undefined);
     return active.map((learner): Holding => {
       const { state, isObserver, queue, cursor, snapshot } = learner;

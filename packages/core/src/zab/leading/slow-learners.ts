@@ -67,7 +67,7 @@ function whySyncIsOutpaced(learner: LearnerProgress, parts: RoleParts): string |
   const { local, app } = parts;
   const limit = pinnedBytesMax(local.options, isDiffTooLong(learner, parts) ? 0 : app.treeBytes);
   // Writes in flight do not count: back pressure bounds them.
-  if (local.history.bytesAfter(learner.cursor) - app.pipeline.bytesInFlight <= limit) return undefined;
+  if (local.history.bytesAfter(learner.cursor) - app.clients.bytesInFlight <= limit) return undefined;
   return `synchronization is more than ${limit} bytes behind: the learner's link or disk is slower than the writes`;
 }
 
@@ -79,6 +79,6 @@ function whyBacklogIsTooLong(
 ): string | undefined {
   if (!learner.queue.isLagging) return undefined;
   const limit = lagBytesMax(local.options, app.treeBytes, learner.catchUpBytes);
-  if (learner.queue.sharedBytes - app.pipeline.bytesInFlight <= limit || isNeeded(learner, leading)) return undefined;
+  if (learner.queue.sharedBytes - app.clients.bytesInFlight <= limit || isNeeded(learner, leading)) return undefined;
   return `send backlog exceeds ${limit} bytes, so a new synchronization is shorter`;
 }

@@ -78,7 +78,7 @@ export class Lag {
     if (!this.#isBehind && isOutpaced && Math.max(this.#lagMs, this.#blockedMs) >= this.#limitMs) this.#fallBehind();
     pace.observe(this.#isBehind || isOutpaced);
     const isRecovering = pace.isUnready && this.#isSpare;
-    this.#parts.app.pipeline.learner.gate.set(this.#isBehind ? 'behind' : isRecovering ? 'recovering' : 'open');
+    this.#parts.app.clients.asLearner?.lagsAs(this.#isBehind ? 'behind' : isRecovering ? 'recovering' : 'open');
   }
 
   /** Handles the leader's answer to the probe. */
@@ -106,11 +106,11 @@ export class Lag {
     const stepMs = this.#limitMs / 4;
     if (now < this.#probedAt + stepMs || (this.#lagMs < stepMs && !this.#isBehind)) return;
     this.#probedAt = now;
-    const { treeBytes, pipeline } = app;
+    const { treeBytes, clients } = app;
     this.#probe = {
       sentAt: now,
       treeBytes,
-      ownBytes: pipeline.bytesInFlight,
+      ownBytes: clients.bytesInFlight,
       waitedMs: 0,
       countedAt: now,
       bytes: 0,

@@ -76,11 +76,9 @@ export class LearnerLease implements Lease {
     serve();
     this.#local.formerLease = undefined;
     if (this.#latest === undefined) return;
-    const { claims, gate } = this.#parts.app.pipeline.learner;
-    claims.begin();
-    if (formerLease?.epoch === epochs.current) gate.expectBack(formerLease.sessions);
+    const kept = formerLease?.epoch === epochs.current ? formerLease.sessions : undefined;
     // The leader must learn of these claims before it grants a lease.
-    this.#link.claim(claims.all);
+    this.#link.claim(this.#parts.app.clients.asLearner?.beginClaims(kept) ?? []);
     this.#firstAskedAt = Math.floor(now);
     this.#ask();
   }
@@ -125,7 +123,7 @@ export class LearnerLease implements Lease {
   #granted({ askedAt, leaseMs }: LeaseMessage, lapse: Lapse): void {
     const { now, leaseTerms } = this.#local;
     // The leader expires sessions one timeout after the lease, whether or not this process ran meanwhile.
-    if (now >= this.end) this.#parts.app.pipeline.learner.claims.lapsed(withDrift(now - this.end));
+    if (now >= this.end) this.#parts.app.clients.asLearner?.lapsed(withDrift(now - this.end));
     this.end = Math.max(this.end, askedAt + leaseMs);
     lapse.observe(now, this.end);
     if (now < this.end) return void (this.#inheritedLapseMs = 0);
@@ -152,7 +150,7 @@ export class LearnerLease implements Lease {
       return `the lease from leader ${this.#leader} ended ${Math.round(now - this.end)} ms ago, and was not renewed (lease ${leaseTerms.leaseMs} ms, from syncLimit)`;
 
     // After a pause, the timer comes before the sockets. So silence counts only up to the renewal before this one.
-    this.#link.release(this.#parts.app.pipeline.learner.claims.releaseSilent(this.#renewedAt));
+    this.#link.release(this.#parts.app.clients.asLearner?.releaseSilent(this.#renewedAt) ?? []);
     this.#renewedAt = now;
     this.#renewAt = now + leaseTerms.renewalMs;
     this.#hasAskedAgain = false;
@@ -194,7 +192,7 @@ export class LearnerLease implements Lease {
     if (this.#lapse === undefined) return;
     const { now, epochs, pace } = this.#local;
     const hasLagged = this.#answered > -Infinity && pace.hasLagged;
-    const sessions = hasLagged ? this.#parts.app.pipeline.learner.gate.keptAlive() : new Map();
+    const sessions = (hasLagged ? this.#parts.app.clients.asLearner?.keptAlive() : undefined) ?? new Map();
     const silentSince = this.#wasGranted ? now : this.#renewedAt - this.#silentMs;
     this.#local.formerLease = { epoch: epochs.current, end: this.end, silentSince, sessions };
   }

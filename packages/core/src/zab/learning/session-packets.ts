@@ -24,7 +24,7 @@ export class SessionPackets {
 
   ping(zxid: Zxid, isServing: boolean): void {
     this.#reportedAt = this.#local.now;
-    this.#link.pong(zxid, isServing ? this.#app.pipeline.learner.takeTouched() : []);
+    this.#link.pong(zxid, isServing ? (this.#app.clients.asLearner?.takeTouched() ?? []) : []);
   }
 
   /** The leader pings twice per tick. While its pings wait behind proposals, the active sessions are reported unasked. */
@@ -36,14 +36,14 @@ export class SessionPackets {
   revalidated({ data }: QuorumPacket, lag: Lag): void {
     const { session, valid } = readRevalidateReply(data);
     if (session === probeSession) lag.answered();
-    else this.#app.pipeline.learner.revalidated(session, valid);
+    else this.#app.clients.asLearner?.revalidated(session, valid);
   }
 
   synced(): void {
-    this.#app.pipeline.learner.synced();
+    this.#app.clients.asLearner?.synced();
   }
 
   moved({ data }: QuorumPacket): void {
-    this.#app.pipeline.learner.moved(readRevalidateReply(data).session);
+    this.#app.clients.moved(readRevalidateReply(data).session);
   }
 }

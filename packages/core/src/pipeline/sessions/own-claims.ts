@@ -1,12 +1,12 @@
 // On a learner with a lease: the sessions that it has claimed, and that the leader therefore does not expire
-// (connection/session-claims.ts). A learner that lags has not applied a session's close yet, so it must stop answering
+// (session-claims.ts). A learner that lags has not applied a session's close yet, so it must stop answering
 // the client before it releases the session.
 
 import type { SessionId } from '@corral/protocol';
 import { ChurnMap } from '../../base/churn-map.ts';
-import type { SessionOwners } from '../connection/session-owners.ts';
 import type { Context } from '../context/context.ts';
 import { refuseClient } from '../context/reply.ts';
+import type { Sessions } from './sessions.ts';
 
 interface Claim {
   readonly timeoutMs: number;
@@ -18,14 +18,14 @@ interface Claim {
 
 export class OwnClaims {
   readonly #ctx: Context;
-  readonly #holders: SessionOwners;
+  readonly #sessions: Sessions;
   readonly #claims = new ChurnMap<SessionId, Claim>();
   /** False under a leader that grants no leases. */
   #isActive = false;
 
-  constructor(ctx: Context, holders: SessionOwners) {
+  constructor(ctx: Context, sessions: Sessions) {
     this.#ctx = ctx;
-    this.#holders = holders;
+    this.#sessions = sessions;
   }
 
   /** Claims the sessions of the connections that were kept from an earlier role. */
@@ -64,7 +64,7 @@ export class OwnClaims {
       if (claim.dueAt > at) continue;
       claim.dueAt = (this.#ctx.sessions.get(id)?.touchedAt ?? -Infinity) + claim.timeoutMs;
       if (claim.dueAt > at) continue;
-      const connection = this.#holders.get(id);
+      const connection = this.#sessions.connectionOf(id);
       if (connection !== undefined) refuseClient(this.#ctx, connection, 'silent', { timeoutMs: claim.timeoutMs });
       released.push(id);
     }
@@ -77,8 +77,7 @@ export class OwnClaims {
     for (const [id, claim] of this.#claims) {
       if (claim.timeoutMs > ms) continue;
       claim.hasLapsed = true;
-      const connection = this.#holders.get(id);
-      if (connection !== undefined) this.#ctx.disconnect(connection);
+      this.#sessions.disconnect(id);
     }
   }
 }

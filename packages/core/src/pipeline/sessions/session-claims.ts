@@ -1,48 +1,46 @@
 // On a leader: which learners may still answer the client of a session, so that it must not expire.
 //
 // A learner claims a session when it creates or resumes it, and releases it once it has not heard the client for the
-// session's timeout (writes/own-claims.ts). Several may claim one session: the leader cannot tell which of two handshakes
+// session's timeout (own-claims.ts). Several may claim one session: the leader cannot tell which of two handshakes
 // the client has given up.
 
 import type { SessionId } from '@corral/protocol';
 import { ChurnMap } from '../../base/churn-map.ts';
-import type { LeasedMembers } from '../../contract/clients.ts';
-import type { Session, SessionTable } from '../../sessions/session-table.ts';
-import type { SessionOwners } from './session-owners.ts';
+import type { LearnerClaims, LeasedMembers } from '../../contract/clients.ts';
+import type { Session, SessionView } from '../../sessions/session-table.ts';
+import type { Sessions } from './sessions.ts';
 
-export class SessionClaims {
+export class SessionClaims implements LearnerClaims {
   readonly #members: LeasedMembers | undefined;
-  readonly #sessions: SessionTable;
-  readonly #holders: SessionOwners;
+  readonly #table: SessionView;
+  readonly #sessions: Sessions;
   readonly #byLearner = new Map<number, ChurnMap<SessionId, true>>();
   /** For the sessions that were claimed by a learner that has left: when its lease has ended. */
   readonly #answeredUntil = new ChurnMap<SessionId, number>();
 
   /** Without `members`, as on a standalone server, every session may expire. */
-  constructor(sessions: SessionTable, holders: SessionOwners, members: LeasedMembers | undefined) {
+  constructor(table: SessionView, sessions: Sessions, members: LeasedMembers | undefined) {
+    this.#table = table;
     this.#sessions = sessions;
-    this.#holders = holders;
     this.#members = members;
   }
 
   claim(sid: number, session: SessionId): void {
-    if (this.#members === undefined || this.#sessions.get(session) === undefined) return;
+    if (this.#members === undefined || this.#table.get(session) === undefined) return;
     let claimed = this.#byLearner.get(sid);
     if (claimed === undefined) this.#byLearner.set(sid, (claimed = new ChurnMap()));
     claimed.set(session, true);
-    this.#holders.claim(session, sid);
+    this.#sessions.claim(session, sid);
   }
 
-  /** Claims the sessions that a learner has owned since before a handover. */
   claimOwned(sid: number): void {
-    for (const [session, owner] of this.#holders.owners) if (owner === sid) this.claim(sid, session);
+    for (const [session, owner] of this.#sessions.owners) if (owner === sid) this.claim(sid, session);
   }
 
   release(sid: number, session: SessionId): void {
     this.#byLearner.get(sid)?.delete(session);
   }
 
-  /** A learner's connection has closed. It may not know that, and answer its clients up to the time `answersUntil`. */
   left(sid: number, answersUntil: number): void {
     for (const session of this.#byLearner.get(sid)?.keys() ?? [])
       this.#answeredUntil.set(session, Math.max(answersUntil, this.#answeredUntil.get(session) ?? -Infinity));

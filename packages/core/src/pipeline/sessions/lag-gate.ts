@@ -2,24 +2,18 @@
 // sends all of them away once, and keeps the sessions of those that come back.
 
 import type { SessionId } from '@corral/protocol';
+import type { KeptSession, KeptSessions, LagPosition } from '../../contract/clients.ts';
 import type { Context } from '../context/context.ts';
 import { refuseClient } from '../context/reply.ts';
 import type { OwnClaims } from './own-claims.ts';
-
-/** `recovering`: the learner is current, but has not been so for long. It opens no new session. */
-type Position = 'open' | 'behind' | 'recovering';
-
-interface KeptSession {
-  readonly heardAt: number;
-  /** True if a write of the session was in flight, whose outcome its client may want to read. */
-  readonly wasWriting: boolean;
-}
+import type { Sessions } from './sessions.ts';
 
 export class LagGate {
   readonly #ctx: Context;
+  readonly #sessions: Sessions;
   readonly #claims: OwnClaims;
   readonly #isWriting: (session: SessionId) => boolean;
-  #position: Position = 'open';
+  #position: LagPosition = 'open';
   /** While behind: the sessions that were sent away, and that this server has kept alive ever since. */
   readonly #sentAway = new Set<SessionId>();
   /** While behind: all sessions that were sent away or refused. */
@@ -29,9 +23,10 @@ export class LagGate {
   /** A client that is back earlier may have picked this server again by chance, and should try its others. */
   #takesBackAt = 0;
 
-  constructor(ctx: Context, claims: OwnClaims, isWriting: (session: SessionId) => boolean) {
+  constructor(ctx: Context, sessions: Sessions, claims: OwnClaims, isWriting: (session: SessionId) => boolean) {
     this.#isWriting = isWriting;
     this.#ctx = ctx;
+    this.#sessions = sessions;
     this.#claims = claims;
   }
 
@@ -39,7 +34,7 @@ export class LagGate {
     return this.#position === 'open';
   }
 
-  set(position: Position): void {
+  set(position: LagPosition): void {
     if (position === this.#position) return;
     this.#position = position;
     this.#sentAway.clear();
@@ -64,7 +59,7 @@ export class LagGate {
   }
 
   /** The sessions that the leader knows this server to claim. */
-  keptAlive(): Map<SessionId, KeptSession> {
+  keptAlive(): KeptSessions {
     const connected = [...this.#ctx.connections.values()].flatMap(
       ({ session, isOpen }) => (isOpen && session?.id) || [],
     );
@@ -78,12 +73,12 @@ export class LagGate {
   }
 
   /** Goes on claiming what `keptAlive` returned in the previous role. The writes may fill the link again at once. */
-  expectBack(kept: ReadonlyMap<SessionId, KeptSession>): void {
+  expectBack(kept: KeptSessions): void {
     for (const [id, one] of kept) {
       const session = this.#ctx.sessions.get(id);
       // A connection that was kept has its claim already.
       if (session === undefined || this.#claims.has(id)) continue;
-      session.touchedAt = one.heardAt;
+      this.#sessions.heard(session, one.heardAt);
       this.#claims.add(id, session.timeoutMs, one.heardAt);
       this.#returning.set(id, one);
     }

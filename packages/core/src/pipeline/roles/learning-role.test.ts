@@ -275,30 +275,30 @@ describe('requests of learners at the leader', () => {
     const { pipeline } = leader;
     const noIdentities = null;
     const ann = [{ scheme: 'ip', id: '10.0.0.1' }];
-    pipeline.proposals!.request(0, { session, cxid: 1, opcode: opcodes.setData, body: new Uint8Array(2) }, ann);
-    pipeline.proposals!.request(0, { session, cxid: 2, opcode: opcodes.multi, body: new Uint8Array(2) }, ann);
-    pipeline.proposals!.request(
+    pipeline.leading!.request(0, { session, cxid: 1, opcode: opcodes.setData, body: new Uint8Array(2) }, ann);
+    pipeline.leading!.request(0, { session, cxid: 2, opcode: opcodes.multi, body: new Uint8Array(2) }, ann);
+    pipeline.leading!.request(
       0,
       { session, cxid: 3, opcode: opcodes.createSession, body: new Uint8Array(2) },
       noIdentities,
     );
-    pipeline.proposals!.request(
+    pipeline.leading!.request(
       0,
       { session, cxid: 4, opcode: opcodes.delete, body: new Uint8Array([0, 0, 0, 1, 47, 0, 0, 0, 0]) },
       noIdentities,
     );
-    pipeline.proposals!.request(
+    pipeline.leading!.request(
       0,
       { session, cxid: 5, opcode: opcodes.deleteContainer, body: new Uint8Array([0, 0, 0, 1, 65]) },
       ann,
     );
-    pipeline.proposals!.request(
+    pipeline.leading!.request(
       0,
       { session: 77n as typeof session, cxid: 6, opcode: opcodes.closeSession, body: new Uint8Array(0) },
       ann,
     );
-    pipeline.proposals!.request(0, { session, cxid: 7, opcode: opcodes.getData, body: new Uint8Array(9) }, ann);
-    pipeline.proposals!.request(0, { session, cxid: 8, opcode: opcodes.ping, body: new Uint8Array(0) }, ann);
+    pipeline.leading!.request(0, { session, cxid: 7, opcode: opcodes.getData, body: new Uint8Array(9) }, ann);
+    pipeline.leading!.request(0, { session, cxid: 8, opcode: opcodes.ping, body: new Uint8Array(0) }, ann);
     expect(errorsOf(world)).toEqual([
       [1, -1, MarshallingError],
       [2, -1, MarshallingError],
@@ -313,9 +313,9 @@ describe('requests of learners at the leader', () => {
     const world = new MemoryPipelines(2);
     const [one] = world.learners;
     const { session } = one.connect();
-    world.leader.pipeline.proposals!.revalidateFor(1, session, 10_000);
+    world.leader.pipeline.leading!.revalidate(1, session, 10_000);
     world.log.length = 0;
-    world.leader.pipeline.proposals!.request(
+    world.leader.pipeline.leading!.request(
       0,
       { session, cxid: 5, opcode: opcodes.closeSession, body: new Uint8Array(0) },
       [],
