@@ -1,13 +1,13 @@
 // Builds the parts of a member that outlive its roles, and connects them to each other and to the state machine in
 // zab-node.ts. Nothing is started here.
 
-import type { EnsembleConfig, JuteWriter, Notification } from '@corral/protocol';
+import type { JuteWriter } from '@corral/protocol';
 import type { EnsembleHost } from '../contract/effects.ts';
 import { Configuration } from './configuration.ts';
 import { Divergence } from './divergence.ts';
 import { Elector } from './election/elector.ts';
+import type { ElectorCalls } from './election/elector.ts';
 import type { Progress } from './election/safety/guards.ts';
-import type { Vote } from './election/vote.ts';
 import { HistoryIdentity } from './history-identity.ts';
 import { JoinBackoff } from './join-backoff.ts';
 import { Leader, uncountedBy } from './leading/leader.ts';
@@ -33,17 +33,7 @@ export interface ZabParts {
 }
 
 /** The calls from the parts to the state machine, beyond those of a role to its owner. */
-interface NodeCalls {
-  /** The current role; undefined between two roles. */
-  readonly role: () => Role | undefined;
-  /** Allocates an id for a connection attempt. */
-  readonly nextDial: () => number;
-  /** A notification has arrived at the election port. */
-  readonly received: (from: number, notification: Notification) => void;
-  /** A notification carries a newer configuration. Returns whether it was adopted. */
-  readonly newerConfig: (config: EnsembleConfig) => boolean;
-  /** The election has a result. */
-  readonly decided: (vote: Vote) => void;
+interface NodeCalls extends ElectorCalls {
   /** The history was truncated, or replaced by a snapshot. */
   readonly historyReplaced: () => void;
 }
@@ -58,7 +48,7 @@ interface MemberParts {
 
 export function buildMember(given: ZabParts, node: RoleOwner, calls: NodeCalls): MemberParts {
   const { options, host, app, start, roles, random, frame } = given;
-  const { role, nextDial, received, newerConfig, decided } = calls;
+  const { role } = calls;
 
   // The state in memory. A changed configuration reaches the disk and the election port, which are built below.
   const configuration = new Configuration(options, (which, config) => {
@@ -96,18 +86,12 @@ export function buildMember(given: ZabParts, node: RoleOwner, calls: NodeCalls):
   const backoff = new JoinBackoff(random, options.initLimitMs);
   const elector: Elector = new Elector({
     ...roleParts,
+    ...calls,
     host,
     random,
     roles,
-    role,
     backoff,
-    nextDial,
-    received: (from, notification) => {
-      if (local.quorums.knows(from)) configuration.announced(notification.config);
-      received(from, notification);
-    },
-    newerConfig,
-    decided,
+    configuration,
     progress: () => progressOf(role()),
   });
 

@@ -10,14 +10,14 @@
 // one. A suspension follows a planned end, and is never cut short; it is endless if the member shuts down.
 
 import { formatZxid } from '@corral/protocol';
-import type { EnsembleConfig, Epoch, Notification } from '@corral/protocol';
+import type { EnsembleConfig, Epoch } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
 import type { DiskOp, EnsembleHost, EnsembleInput, PeerAddress } from '../contract/effects.ts';
 import { stageOf } from './attempt-stage.ts';
 import { newestConfigIn } from './configuration.ts';
 import type { Configuration } from './configuration.ts';
 import type { Election } from './election/election.ts';
-import type { Elector } from './election/elector.ts';
+import type { AwaitedLeader, Elector } from './election/elector.ts';
 import type { Guards } from './election/safety/guards.ts';
 import type { Vote } from './election/vote.ts';
 import type { JoinBackoff } from './join-backoff.ts';
@@ -72,7 +72,8 @@ export class ZabNode implements RoleOwner {
     const { roleParts, configuration, backoff, elector, ports } = buildMember(given, this, {
       role: () => this.#role,
       nextDial: () => ++this.#dials,
-      received: (from, notification) => this.#receiveNotification(from, notification),
+      isLooking: () => this.#state === 'looking',
+      awaitedLeader: () => this.#awaitedLeader,
       newerConfig: (config) => this.#adoptNewerConfig(config),
       decided: (vote) => this.#elected(vote),
       historyReplaced: () => this.#matchHistory(),
@@ -109,28 +110,6 @@ export class ZabNode implements RoleOwner {
     this.local.stats.elections++;
     this.local.repeated.try(this.local.now, 'info', 'looking for a leader', this.#backoff.count);
     this.#elector.look();
-  }
-
-  /** Notifications arrive in every state, because a member with a role tells a looking one who leads. */
-  #receiveNotification(from: number, notification: Notification): void {
-    const { local, divergence } = this.#parts;
-
-    // A learner stops waiting for a leader that is not going to lead.
-    if (showsLostLeader(this.#role, this.#designated, this.election, from, notification)) {
-      this.leave(`the expected leader (server ${from}) is in state LOOKING`);
-    }
-
-    const isLooking = this.#state === 'looking';
-    if (isLooking && isUselessVote(this.#parts, from, notification)) return;
-
-    // A voter without a leader may need this server for a quorum.
-    if (notification.state === 'looking' && local.quorums.isVoter(from)) this.#backoff.cutShort();
-
-    // A former leader may report that its data was wrong, and not this server's. This server then votes, in a new round.
-    const hasRegainedVote = isLooking && divergence.received(from, notification);
-    if (hasRegainedVote) this.election.look(local.now);
-
-    this.election.receive(from, notification, local.now);
   }
 
   /** When read-only mode begins, if no leader is found. A state that may be wrong is never served. */
@@ -171,6 +150,12 @@ export class ZabNode implements RoleOwner {
     if (leads) role.start();
     this.#ports.begun(role);
     if (!leads) role.start();
+  }
+
+  get #awaitedLeader(): AwaitedLeader | undefined {
+    const role = this.#role;
+    if (!(role instanceof Learner) || role.phase !== 'discovery') return undefined;
+    return { sid: role.leader, isDesignated: role.leader === this.#designated };
   }
 
   // 3. The role is established: a quorum follows the leader, and clients are served.
@@ -343,29 +328,10 @@ export class ZabNode implements RoleOwner {
   }
 }
 
-/** True if the role is a learner that waits for the new epoch from the sender, and the sender has gone back to an election. */
-function showsLostLeader(
-  role: Role | undefined,
-  designated: number | undefined,
-  election: Election,
-  from: number,
-  notification: Notification,
-): boolean {
-  const awaitsEpoch = role instanceof Learner && role.leader === from && role.phase === 'discovery';
-  if (!awaitsEpoch || notification.state !== 'looking') return false;
-  // A candidate in a later round does not count this server's vote, and may have no quorum without it.
-  return from === designated || notification.round > election.round;
-}
-
 /** False if this server has been removed, or needs another tree. */
 function canRejoin({ quorums, options, vote, replacement }: MemberState): boolean {
   const isMember = quorums.knows(options.sid) || options.peerType === 'observer';
   return isMember && !vote.isTreeSuspect && !replacement.isRequested;
-}
-
-/** True for a vote for this server from one that it has just rejected for its history id, and would reject again. */
-function isUselessVote({ local, identity }: RoleParts, from: number, notification: Notification): boolean {
-  return notification.leader === local.options.sid && identity.wasRefused(from);
 }
 
 /** Time without a leader before read-only mode begins. */

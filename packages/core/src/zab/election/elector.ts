@@ -1,7 +1,8 @@
 // Connects a member to its elections. election.ts knows only votes. This file gives it the member's history, the
 // connections of the election port (port/), the runoff (liveness/), and the rules for lost data (safety/).
+// `#receive` has all that a notification causes.
 //
-// Those rules put a member in one of three states, which `endOf` turns into its vote:
+// The rules for lost data put a member in one of three states, which `endOf` turns into its vote:
 //
 // - It holds its vote. As far as it knows, its disk has all that it ever acknowledged. It votes with its currentEpoch
 //   and last zxid.
@@ -20,9 +21,11 @@
 import { formatZxid, zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import type { EnsembleHost } from '../../contract/effects.ts';
+import type { Configuration } from '../configuration.ts';
 import { epochStart } from '../history.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
+import type { Role } from '../zab.ts';
 import { Census } from './safety/census.ts';
 import { Election } from './election.ts';
 import { Guards } from './safety/guards.ts';
@@ -34,17 +37,32 @@ import type { Runoff } from './liveness/runoff.ts';
 import { SeenData } from './safety/seen-data.ts';
 import type { Vote } from './vote.ts';
 
-export interface ElectorOptions extends RunoffParts, Pick<RoleParts, 'app' | 'suspicion'> {
-  readonly host: EnsembleHost;
-  /** Returns a uniform random number in [0, 1). */
-  readonly random: () => number;
+/** The leader from which a learner awaits the new epoch. */
+export interface AwaitedLeader {
+  readonly sid: number;
+  /** True if a handover or reconfiguration has named it. */
+  readonly isDesignated: boolean;
+}
+
+/** The calls to the member's state machine, beyond those of a role to its owner. */
+export interface ElectorCalls {
+  /** The current role; undefined between two roles. */
+  readonly role: () => Role | undefined;
+  /** False with a role, and while the member is leaving one. */
+  readonly isLooking: () => boolean;
+  readonly awaitedLeader: () => AwaitedLeader | undefined;
   /** Allocates an id for an outgoing connection attempt, unique across the election and quorum ports. */
   readonly nextDial: () => number;
-  /** Called for each notification. The owner passes it on to `election.receive`. */
-  readonly received: (from: number, notification: Notification) => void;
   readonly decided: (vote: Vote) => void;
   /** Offers a newer configuration from a notification. Returns whether it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
+}
+
+interface ElectorOptions extends ElectorCalls, RoleParts, Pick<RunoffParts, 'roles' | 'backoff' | 'progress'> {
+  readonly host: EnsembleHost;
+  readonly configuration: Configuration;
+  /** Returns a uniform random number in [0, 1). */
+  readonly random: () => number;
 }
 
 export class Elector {
@@ -106,24 +124,53 @@ export class Elector {
     this.mesh.send(to, message, this.#local.now);
   }
 
-  /** Handles an untrusted notification, whatever this member's state. */
+  /**
+   * All rules for an untrusted notification, in an order that matters: each may change the state that the next one sees.
+   * Notifications arrive in every state, because a member with a role tells a looking one who leads.
+   */
   #receive(from: number, notification: Notification): void {
-    this.#o.suspicion.heard(from);
+    const { local, node, suspicion, configuration, identity, backoff, divergence } = this.#o;
+    const { state, zxid = zxidNone, summary } = notification;
 
-    // A runoff that ends a role cannot begin the next one until the disk is idle and the member is LOOKING. It tries
+    // 1. The sender is alive.
+    suspicion.heard(from);
+
+    // 2. A runoff that ends a role cannot begin the next one until the disk is idle and the member is LOOKING. It tries
     // again in its next tick. That must come first, or this notification could lead back to the leader that was left.
-    this.#runoff?.tick(this.#local.now);
+    this.#runoff?.tick(local.now);
 
-    // The rules for lost data come before the election, because they may change this server's vote.
+    // 3. The rules for lost data come before the election, because they may change this server's vote.
     this.guards.received(from, notification);
     this.#census.received(from, notification);
-    const { zxid = zxidNone, summary } = notification;
     this.#noticeData(from, Math.max(zxid, summary?.zxid ?? zxidNone) as Zxid);
     // Even without a transaction, an only voter has used epochs. Empty voters would reuse them, so they count as data.
     if (summary?.wasOnlyVoter === true) this.#noticeData(from, epochStart(1));
     if (this.election.isLooking && this.#census.isUnanimous) this.look();
 
-    this.#o.received(from, notification);
+    // 4. A member that cannot store its configuration catches up on the versions that it has skipped.
+    if (local.quorums.knows(from)) configuration.announced(notification.config);
+
+    // 5. A learner stops waiting for a leader that has gone back to an election. A candidate in a later round does not
+    // count this server's vote, and may have no quorum without it.
+    const awaited = state === 'looking' ? this.#o.awaitedLeader() : undefined;
+    if (awaited?.sid === from && (awaited.isDesignated || notification.round > this.election.round))
+      node.leave(`the expected leader (server ${from}) is in state LOOKING`);
+
+    // 6. A vote for this server is useless if it has just rejected the sender for its history id, and would again.
+    const isLooking = this.#o.isLooking();
+    const isUseless = isLooking && notification.leader === local.options.sid && identity.wasRefused(from);
+    if (!isUseless) {
+      // 7. A voter without a leader may need this server for a quorum.
+      if (state === 'looking' && local.quorums.isVoter(from)) backoff.cutShort();
+
+      // 8. A former leader may report that its data was wrong, and not this server's. This one then votes, in a new round.
+      if (isLooking && divergence.received(from, notification)) this.election.look(local.now);
+
+      // 9. Fast leader election counts the vote, or answers with the current leader.
+      this.election.receive(from, notification, local.now);
+    }
+
+    // 10. The first word of a voter shows a new server that the others accept it now.
     this.#redialIfAdmitted(from);
   }
 
