@@ -32,11 +32,10 @@ import { ZabNode, ownRoles } from '../zab/zab-node.ts';
 import type { Identities, LeaderAccess, LeasedMembers } from '../contract/clients.ts';
 import type { Application, EnsembleOptions, Epochs, IncomingSnapshot, Proposer, RestoredHistory } from '../zab/zab.ts';
 import type { NoVoteReason } from '../zab/vote-right.ts';
-import { incomingSnapshot } from './incoming-snapshot.ts';
 import { leadingOrdering } from './leading-ordering.ts';
 import { MemberClients } from './member-clients.ts';
 import { MemberHandover } from './member-handover.ts';
-import { stateForReload, stateForSnap } from './second-tree.ts';
+import { incomingSnapshot, stateForReload, stateForSnap } from './second-tree.ts';
 
 export type { NoVoteReason };
 

@@ -6,17 +6,16 @@
 // leader. Connections are in mesh.ts, and the fallback for partial partitions is in runoff.ts.
 
 import { ballotNone, sameMembers, zxidNone } from '@corral/protocol';
-import type { Notification } from '@corral/protocol';
+import type { Ballot, ElectionState, Notification } from '@corral/protocol';
 import { Candidacy } from './candidacy.ts';
 import type { ElectionMemory } from './election-memory.ts';
-import { EditedConfigs } from './safety/edited-configs.ts';
 import { FailedCandidates } from './liveness/failed-candidates.ts';
-import { ReceivedConfigs } from './safety/received-configs.ts';
-import type { Proof } from './safety/received-configs.ts';
-import { KnownLeader } from './known-leader.ts';
-import { EmptyVoters } from './safety/new-ensemble.ts';
 import type { ElectionOptions } from './options.ts';
 import { Poll } from './poll.ts';
+import { EditedConfigs } from './safety/edited-configs.ts';
+import { EmptyVoters } from './safety/new-ensemble.ts';
+import { ReceivedConfigs } from './safety/received-configs.ts';
+import type { Proof } from './safety/received-configs.ts';
 import { VoteValidator, roundMax } from './safety/vote-validation.ts';
 import type { Vote } from './vote.ts';
 
@@ -223,5 +222,45 @@ export class Election {
     if (this.#isLooking) return this.#poll.answer(to);
     const { ballot } = this.#leader;
     if (ballot !== undefined) this.#o.send(to, { ...ballot, config: this.#o.quorums().committed.text });
+  }
+}
+
+/** The current leader, as this server reports it to LOOKING servers. */
+class KnownLeader {
+  #found: { readonly state: ElectionState; readonly vote: Vote; readonly isEstablished: boolean } | undefined;
+  /** Members to notify again once the leader is established. */
+  readonly #askers = new Set<number>();
+
+  /** This server's state and its vote for the current leader; undefined without a leader. */
+  get ballot(): Ballot | undefined {
+    return this.#found && { state: this.#found.state, ...this.#found.vote };
+  }
+
+  /** The winning vote of the election, if it elected `leader`. */
+  voteFor(leader: number): Vote | undefined {
+    const vote = this.#found?.vote;
+    return vote?.leader === leader ? vote : undefined;
+  }
+
+  found(state: ElectionState, vote: Vote): void {
+    this.#found = { state, vote, isEstablished: false };
+  }
+
+  lost(): void {
+    this.#found = undefined;
+  }
+
+  asked(from: number): void {
+    if (this.#found?.isEstablished !== true) this.#askers.add(from);
+  }
+
+  /** Marks the leader as established. Returns the members to notify, ascending, or undefined without a leader. */
+  established(epoch: number): number[] | undefined {
+    if (this.#found === undefined) return undefined;
+    const { state, vote } = this.#found;
+    this.#found = { state, vote: { ...vote, peerEpoch: epoch }, isEstablished: true };
+    const askers = [...this.#askers].sort((a, b) => a - b);
+    this.#askers.clear();
+    return askers;
   }
 }

@@ -22,7 +22,6 @@ import type { ElectionMemory } from './election-memory.ts';
 import { FinalizeWait } from './finalize-wait.ts';
 import { exclusionMs } from './liveness/failed-candidates.ts';
 import type { ElectionOptions } from './options.ts';
-import { ResendTimer } from './resend-timer.ts';
 import { roundMax, sendersMax } from './safety/vote-validation.ts';
 import { VoteTally } from './vote-tally.ts';
 import { isBetter, isEqualVote } from './vote.ts';
@@ -331,5 +330,41 @@ export class Poll {
     const { candidacy } = this.#memory;
     if (this.#proposal === undefined || candidacy.abstains) return candidacy.question(this.round);
     return { state: 'looking', ...this.#proposal };
+  }
+}
+
+type Limits = Pick<ElectionOptions, 'minMs' | 'maxMs'>;
+
+/** When a LOOKING server sends its vote again: after a period without notifications, with exponential backoff. */
+class ResendTimer {
+  /** Time of the next resend. */
+  at = Infinity;
+  readonly #limits: Limits;
+  readonly #connected = new Set<number>();
+  #waitMs: number;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+    this.#waitMs = limits.minMs;
+  }
+
+  restart(now: number): void {
+    this.at = now + this.#waitMs;
+  }
+
+  backOff(now: number): void {
+    this.#waitMs = Math.min(this.#waitMs * 2, this.#limits.maxMs);
+    this.restart(now);
+  }
+
+  resetBackoff(now: number): void {
+    this.#waitMs = this.#limits.minMs;
+    this.at = Math.min(this.at, now + this.#waitMs);
+  }
+
+  /** Only the first connection of each voter in an election resets the backoff. */
+  connected(sid: number, now: number): void {
+    if (!this.#connected.has(sid)) this.resetBackoff(now);
+    this.#connected.add(sid);
   }
 }
