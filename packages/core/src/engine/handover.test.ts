@@ -166,6 +166,21 @@ describe('a handover', () => {
     expect(late.notes.find(({ message }) => message.includes(' ends: '))?.message).toContain('leads from now on');
   });
 
+  test('waits for a sync in flight, because an older release would close its connection', () => {
+    const { cluster, leader } = started();
+    const follower = [...cluster.nodes.values()].find((node) => node !== leader)!;
+    const client = follower.connect();
+    const { stats } = follower.member.inspect();
+    const sent = stats.packetsSent;
+    leader.isHeld = true;
+    client.submit('sync', { path: '/' });
+    cluster.settle();
+    leader.now({ kind: 'handOver', restMs: 10 * tickMs });
+    leader.isHeld = false;
+    cluster.settleUntil(() => !follower.zab.isServing);
+    expect(stats.packetsSent).toBe(sent + 1);
+  });
+
   test('needs no election', () => {
     const world = started();
     const before = [...world.cluster.nodes.values()].map(({ zab }) => zab.local.stats.elections);
