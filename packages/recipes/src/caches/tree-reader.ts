@@ -1,9 +1,10 @@
 // Reads the nodes that belong into a tree cache.
 
-import { ZkError, inWindows } from '@corral/client/core';
-import type { Client } from '@corral/client/core';
+import { inWindows } from '@corral/client/core';
+import type { Client, ZkError } from '@corral/client/core';
 import { isDenial } from '../kernel/audits.ts';
 import { namesIn } from '../kernel/children.ts';
+import { nullIfMissing } from '../kernel/errors.ts';
 import { join, parentOf } from '../kernel/paths.ts';
 import { haveSameBytes, readInSession } from './reading.ts';
 import type { CachedNode, Reading } from './reading.ts';
@@ -132,9 +133,4 @@ export class TreeReader {
       ? { ...node, data: old.data }
       : node;
   }
-}
-
-function nullIfMissing(error: unknown): null {
-  if (ZkError.is(error, 'NoNode')) return null;
-  throw error;
 }

@@ -110,3 +110,9 @@ export const asLoss = (error: unknown, { path }: { readonly path: string }): unk
   ZkError.is(error, 'NoNode') && error.path === path ? new LostError(path, 'deleted') : error;
 
 export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
+
+/** For the `catch` of a read. */
+export function nullIfMissing(error: unknown): null {
+  if (ZkError.is(error, 'NoNode')) return null;
+  throw error;
+}

@@ -1,8 +1,10 @@
 // What the calls cost that concern all items of a queue.
 
+import { perms } from '@corral/client';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { closeWithFarClients, farClient, roundTripsOf } from '../testing/far-client.ts';
 import { Stage } from '../testing/stage.ts';
+import { itemBase } from './item.ts';
 import { queue } from './queue.ts';
 import type { Queue } from './queue.ts';
 
@@ -51,6 +53,62 @@ it.each([2, 1000])('size counts only the %d items, beside a node of another prog
   await jobs.putAll(range(count));
   await stage.zk.create('/counted/items/note');
   expect(await jobs.size()).toBe(count);
+});
+
+it('size lists no shard again that has not changed, and then takes one round trip', async () => {
+  const far = await farClient(stage);
+  await queue(stage.zk, '/q', { shards: 3 }).putAll(range(1000));
+  const size = async (): Promise<void> => expect(await queue(far.zk, '/q').size()).toBe(1000);
+  await stage.until(size());
+  const before = far.receivedBytes();
+  expect(await roundTripsOf(stage, size)).toBe(1);
+  expect(far.receivedBytes() - before).toBeLessThan(1000);
+});
+
+it('size notices every change since its last call, also one that keeps the number of nodes', async () => {
+  const jobs = queue(stage.zk, '/q');
+  await jobs.putAll(range(3));
+  const sizes = [await jobs.size()];
+  const changes = [
+    () =>
+      stage.other
+        .multi()
+        .delete(`/q/items/${stage.below('/q/items')[0]}`)
+        .create('/q/items/note')
+        .commit(),
+    () => queue(stage.other, '/q', { shards: 2 }).put(0),
+    () => stage.other.deleteTree('/q/items'),
+    () => stage.other.deleteTree('/q'),
+  ];
+  for (const change of changes) {
+    await change();
+    sizes.push(await jobs.size());
+  }
+  expect(sizes).toEqual([3, 2, 3, 1, 0]);
+});
+
+it('size needs the permission to read a shard that it has counted before', async () => {
+  const jobs = queue(stage.zk, '/q');
+  await jobs.put(0);
+  await jobs.size();
+  await stage.other.setAcl('/q/items', [{ scheme: 'ip', id: '192.0.2.1', perms: perms.all }]);
+  await expect(jobs.size()).rejects.toMatchObject({ code: 'NoAuth' });
+});
+
+it('size counts again on wiped servers, where other items have the same zxid', async () => {
+  const fill = async (count: number): Promise<bigint> => {
+    await stage.zk.ensurePath('/q/items');
+    while (stage.zk.lastZxid < 50n) await stage.zk.set('/q', '');
+    const tx = stage.zk.multi();
+    for (let n = 0; n < count; n++) tx.create(`/q/items/_c_${crypto.randomUUID()}-${itemBase(1, 0)}000000000${n}`);
+    await tx.commit();
+    return (await stage.zk.exists('/q/items'))!.pzxid;
+  };
+  const pzxid = await fill(2);
+  expect(await queue(stage.zk, '/q').size()).toBe(2);
+  const renewed = new Promise((resolve) => stage.zk.on('session', resolve));
+  await stage.until(Promise.all([stage.server.restart({ wipe: true }), renewed]));
+  expect([await fill(5), await queue(stage.zk, '/q').size()]).toEqual([pzxid, 5]);
 });
 
 it('reviveAll fills every shard exactly to maxItems, and leaves the rest', async () => {

@@ -41,6 +41,8 @@ export function itemBase(priority: number, due: number): string {
   return `${String(priority).padStart(priorityDigits, '0')}-${String(Math.ceil(due)).padStart(dueDigits, '0')}-`;
 }
 
+export const isItem = (name: string): boolean => pattern.test(name);
+
 /** Returns null if the name is not that of a queue item. */
 export function parseItem(name: string): ItemName | null {
   const match = pattern.exec(name);

@@ -26,6 +26,7 @@ import { abortable, linkedTo } from '../kernel/waiter.ts';
 import { cancelItem } from './cancel.ts';
 import type { CancelOutcome } from './cancel.ts';
 import type { QueueContext } from './claim.ts';
+import { countItems } from './count.ts';
 import { readDeadLetters } from './dead-letters.ts';
 import type { DeadLetter } from './dead-letters.ts';
 import { ErrorTexts } from './error-texts.ts';
@@ -38,7 +39,7 @@ import { QueueLayout } from './layout.ts';
 import type { Message } from './message.ts';
 import { waitingItems } from './peek.ts';
 import type { WaitingItem } from './peek.ts';
-import { chooseShard, countItems } from './shards.ts';
+import { chooseShard } from './shards.ts';
 import { Worker } from './worker.ts';
 
 /** How consumers handle failures and stops. Options of `consume` and `process` override those of the queue. */

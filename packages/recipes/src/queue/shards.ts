@@ -5,7 +5,6 @@ import { inWindows } from '@corral/client/core';
 import type { Client, Stat } from '@corral/client/core';
 import { allNamesIn } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
-import { parseItem } from './item.ts';
 
 const isShardName = (name: string): boolean => /^items(-\d+)?$/.test(name);
 
@@ -62,10 +61,4 @@ export async function shortestShard(
   const shards = shardsOf(root, count);
   const targets = await inWindows(shards, async (dir) => ({ shards, dir, parent: await zk.exists(dir, { signal }) }));
   return targets.reduce((best, target) => (lengthOf(target) < lengthOf(best) ? target : best));
-}
-
-/** Lists the names, because a Stat would also count the nodes of other programs. */
-export async function countItems(zk: Client, root: string, signal: AbortSignal | undefined): Promise<number> {
-  const lists = await inWindows(await listShards(zk, root, signal), (dir) => allNamesIn(zk, dir, signal));
-  return lists.flat().filter((name) => parseItem(name) !== null).length;
 }
