@@ -11,6 +11,7 @@ const suites: Readonly<Record<string, readonly [summary: string, run: () => Prom
   'busy-day': ['tail latency during snapshots, reconnects and the like', () => import('./suites/busy-day/main.ts')],
   changes: ['write throughput beside change streams', () => import('./suites/changes.ts')],
   clients: ['the client beside other Node clients', () => import('./suites/clients/main.ts')],
+  'client-latency': ['the same at fixed rates, for the slowest requests', () => import('./suites/clients/latency.ts')],
   console: ['the cost of open tabs, and the time to first paint', () => import('./suites/console.ts')],
   explorer: ['how fast the explorer steps and rewinds', () => import('./suites/explorer.ts')],
   failover: ['what clients go through when a member fails', () => import('./suites/failover/main.ts')],

@@ -41,5 +41,6 @@ export const tables: readonly Table[] = [
   { name: 'sizing', page: sizingPage, command: 'sizing', minutes: 2 },
   { name: 'tree', page: sizingPage, command: 'tree', minutes: 5 },
   { name: 'clients', page: libraryPage, command: `clients --seconds 1 ${write}`, minutes: 4 },
+  { name: 'client-latency', page: libraryPage, command: `client-latency ${write}`, minutes: 3 },
   { name: 'backlog', page: libraryPage, command: `backlog --consumers 1 ${write}`, minutes: 7 },
 ];

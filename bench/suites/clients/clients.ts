@@ -13,6 +13,20 @@ export interface Compared {
   close(): Promise<unknown>;
 }
 
+/** Of the other clients. */
+export const versions: Readonly<Record<string, string>> = { 'node-zookeeper-client': '1.1.3', zookeeper: '7.3.0' };
+
+export const operationNames = ['get', 'set', 'create'] as const;
+export type Operation = (typeof operationNames)[number];
+
+/** Creates a node for this process, and returns the calls that work on it. */
+export async function operationsOf(client: Compared): Promise<Record<Operation, () => Promise<unknown>>> {
+  const base = `/bench-${process.pid}`;
+  await client.create(base);
+  let made = 0;
+  return { get: () => client.get(base), set: () => client.set(base), create: () => client.create(`${base}/${made++}`) };
+}
+
 type Done = (error: Error | null) => void;
 
 /** The parts of the library `node-zookeeper-client` that are used. */

@@ -3,21 +3,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile, timed } from '../common/samples.ts';
-import { clients } from './clients.ts';
+import { clients, operationsOf } from './clients.ts';
+import type { Operation } from './clients.ts';
 
 const [name, address, home, operation, inFlight, seconds] = process.argv.slice(2);
 const warmUpMs = 1000;
 
 const client = await clients[name](address, home);
-const base = `/bench-${process.pid}`;
-await client.create(base);
-let made = 0;
-const calls: Readonly<Record<string, () => Promise<unknown>>> = {
-  get: () => client.get(base),
-  set: () => client.set(base),
-  create: () => client.create(`${base}/${made++}`),
-};
-const call = calls[operation];
+const call = (await operationsOf(client))[operation as Operation];
 
 const latencies: number[] = [];
 let measuring = false;

@@ -12,8 +12,8 @@ import { optionsOf } from '../common/options.ts';
 import { Samples, inTurn, median } from '../common/samples.ts';
 import { memoryDisk, scratchDir } from '../common/scratch.ts';
 import { publish, table, whole } from '../common/table.ts';
+import { operationNames, versions } from './clients.ts';
 
-const versions: Readonly<Record<string, string>> = { 'node-zookeeper-client': '1.1.3', zookeeper: '7.3.0' };
 const all = ['corral', ...Object.keys(versions)];
 const options = optionsOf(import.meta.url, { rounds: 3, seconds: 3, only: all.join(), write: '' });
 const names = options.only.split(',');
@@ -30,7 +30,7 @@ const settings = { tickTime: 2000, preAllocSize: 65_536, snapCount: 100_000 };
 const server = await Server.start({ settings, dir: scratchDir(memoryDisk) });
 const results = new Samples<Result>();
 for (let round = 0; round < options.rounds; round++) {
-  for (const operation of ['get', 'set', 'create']) {
+  for (const operation of operationNames) {
     for (const inFlight of ['1', '64', '1000']) {
       for (const name of inTurn(round, names)) {
         const { home = '', node = process.execPath } = others.get(name) ?? {};
