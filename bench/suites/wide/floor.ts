@@ -6,10 +6,11 @@ import { inTurn, range, shared } from './row.ts';
 import { fill, largeValueBytes, valueBytes, valueOf } from './shapes.ts';
 
 type Kind = keyof Needs;
+type RequestKind = Exclude<Kind, 'watches'>;
 type Request = (zk: Client, path: string, value: string) => Promise<unknown>;
 
 const inFlight = 256;
-const requests: Readonly<Record<Kind, Request>> = {
+const requests: Readonly<Record<RequestKind, Request>> = {
   reads: (zk, path) => zk.get(path),
   creates: (zk, path, value) => zk.create(`${path}-new`, value),
   sets: (zk, path, value) => zk.set(path, value),
@@ -23,7 +24,7 @@ export const kindsOf = (needs: Needs): Kind[] => Object.keys(needs) as Kind[];
 export const floorRowName = (kind: Kind, hasLargeValues = false): string =>
   `${kind}${hasLargeValues ? ', large values' : ''}`;
 
-function floorRow(kind: Kind, hasLargeValues: boolean): [string, ProgramRow] {
+function floorRow(kind: RequestKind, hasLargeValues: boolean): [string, ProgramRow] {
   const value = valueOf(0, hasLargeValues ? largeValueBytes : valueBytes);
   const row: ProgramRow = {
     small: hasLargeValues ? 4 : isInTurn(kind) ? 20 : 1000,
@@ -37,10 +38,29 @@ function floorRow(kind: Kind, hasLargeValues: boolean): [string, ProgramRow] {
   return [floorRowName(kind, hasLargeValues), row];
 }
 
+const watchersMax = 200;
+
+const watchesRow: ProgramRow = {
+  small: 100,
+  needs: (size) => ({ watches: size }),
+  prepare: ({ zk, root }) => zk.create(root),
+  async program({ zk, root, size, clients }) {
+    const watchers = await clients(Math.min(size, watchersMax));
+    const round = async (): Promise<void> => {
+      const reads: Promise<unknown>[] = [];
+      const events = watchers.map((watcher) => new Promise((watch) => void reads.push(watcher.get(root, { watch }))));
+      await Promise.all(reads);
+      await Promise.all([zk.set(root, ''), ...events]);
+    };
+    return () => inTurn(size / watchers.length, round);
+  },
+};
+
 /** They give the price of each kind of request. */
-export const floorRows: Rows = Object.fromEntries(
-  (Object.keys(requests) as Kind[]).flatMap((kind) => [floorRow(kind, false), floorRow(kind, true)]),
-);
+export const floorRows: Rows = Object.fromEntries([
+  ...(Object.keys(requests) as RequestKind[]).flatMap((kind) => [floorRow(kind, false), floorRow(kind, true)]),
+  [floorRowName('watches'), watchesRow],
+]);
 
 /** A process's first requests cost more than its later ones, so a price comes from about as many as the job needs. */
 export const sampleSizeOf = ({ small }: Row, count: number): number =>

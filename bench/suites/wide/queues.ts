@@ -43,6 +43,13 @@ const oneAtATime: Program = async (kit) => {
 
 export const queueRows: Rows = {
   'queue peek': { ...backlog, needs: reading, command: ({ root, size }) => `queue peek ${root} --count ${size}` },
+  'queue size': { ...backlog, needs: () => reading(2), command: ({ root }) => `queue size ${root}` },
+  'queue find': {
+    ...backlog,
+    needs: () => reading(3),
+    command: ({ root }) => `queue find ${root} ${crypto.randomUUID()}`,
+    mayRefuse: true,
+  },
   'queue dead': { ...deadLetters, needs: reading, command: ({ root }) => `queue dead ${root}` },
   'queue revive --all': {
     ...deadLetters,

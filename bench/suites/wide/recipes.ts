@@ -111,7 +111,7 @@ const locks: Rows = {
   ),
   barrier: {
     small: 2,
-    needs: (size) => ({ writesInTurn: 2 * changes, reads: changes * size }),
+    needs: (size) => ({ writesInTurn: 2 * changes, watches: changes * size }),
     async program({ recipes, zk, root, size, clients }) {
       const [gate, waiters] = [recipes.barrier(zk, root), await clients(size)];
       const round = async (): Promise<unknown> => {
@@ -303,7 +303,7 @@ const caches: Rows = {
   }),
   openConfig: {
     small: 2,
-    needs: (size) => ({ writesInTurn: changes, readsInTurn: changes * size }),
+    needs: (size) => ({ writesInTurn: changes, readsInTurn: changes, watches: changes * size }),
     async program({ recipes, zk, root, size, clients }) {
       await zk.create(root, 'first');
       const configs = await Promise.all((await clients(size)).map((reader) => recipes.openConfig(reader, root, text)));

@@ -11,6 +11,8 @@ export interface Needs {
   readonly deletes?: number;
   readonly readsInTurn?: number;
   readonly writesInTurn?: number;
+  /** Reads that each have a session to themselves, and set a watch that then fires. */
+  readonly watches?: number;
 }
 
 /** One input of a row. */
