@@ -7,7 +7,8 @@
 import { onAbort } from '../lib/abort.ts';
 import type { Clock } from '../lib/clock.ts';
 import { makeError } from '../lib/errors.ts';
-import type { Call, Cancellation } from './call.ts';
+import { Chain } from '../lib/chain.ts';
+import type { Call, Cancellation, Deadline } from './call.ts';
 
 interface Limits {
   readonly signal?: AbortSignal | undefined;
@@ -22,18 +23,11 @@ interface Session {
   readonly obstacle: string | undefined;
 }
 
-interface Deadline {
-  readonly at: number;
-  readonly timeout: number;
-}
-
 export class CallTimeouts {
   readonly #clock: Clock;
   readonly #cancel: (cancellation: Cancellation) => void;
   readonly #session: Session;
-  readonly #queue = new Map<Call, Deadline>();
-  #firstAt = Infinity;
-  #lastAt = -Infinity;
+  readonly #queue = new Chain<Deadline>();
 
   constructor(clock: Clock, session: Session, cancel: (cancellation: Cancellation) => void) {
     this.#clock = clock;
@@ -41,9 +35,9 @@ export class CallTimeouts {
     this.#session = session;
   }
 
-  /** Time at which to call `expire`. Never later than the first deadline; earlier if that call has completed. */
+  /** Time at which to call `expire`. */
   get dueAt(): number {
-    return this.#queue.size === 0 ? Infinity : this.#firstAt;
+    return this.#queue.first?.at ?? Infinity;
   }
 
   /** Cancels the call when its timeout expires or its signal aborts, unless `clear` is called first. */
@@ -51,34 +45,38 @@ export class CallTimeouts {
     if (signal !== undefined) call.forgetSignal = onAbort(signal, () => this.#aborted(call, signal.reason));
     if (timeout === Infinity) return;
     const at = this.#clock.now() + timeout;
-    if (this.#queue.size === 0) this.#firstAt = at;
-    else if (at < this.#lastAt) return this.#startTimer(call, timeout, totalTimeout, process);
-    this.#lastAt = at;
-    this.#queue.set(call, { at, timeout: totalTimeout });
+    if (at < (this.#queue.last?.at ?? at)) return this.#startTimer(call, timeout, totalTimeout, process);
+    call.deadline = { call, at, timeout: totalTimeout, previous: null, next: null };
+    this.#queue.push(call.deadline);
   }
 
   /** Removes the timeout and the abort listener of a completed call. */
   clear(call: Call): void {
-    this.#queue.delete(call);
+    this.#dequeue(call);
     call.cancelTimer?.();
     call.forgetSignal?.();
   }
 
   /** Times out the queued calls whose deadline is at or before `until`. */
   expire(until: number): void {
-    for (const [call, { at, timeout }] of this.#queue) {
-      this.#firstAt = at;
-      if (at > until) return;
-      this.#queue.delete(call);
-      this.#timedOut(call, timeout);
+    for (let first = this.#queue.first; first !== null && first.at <= until; first = this.#queue.first) {
+      this.#dequeue(first.call);
+      this.#timedOut(first.call, first.timeout);
     }
   }
 
   /** For `unref`: gives each pending call its own timer, so that these calls still keep the process alive. */
   holdProcess(): void {
     const now = this.#clock.now();
-    for (const [call, { at, timeout }] of this.#queue) this.#startTimer(call, at - now, timeout, 'held');
-    this.#queue.clear();
+    for (let first = this.#queue.first; first !== null; first = this.#queue.first) {
+      this.#dequeue(first.call);
+      this.#startTimer(first.call, first.at - now, first.timeout, 'held');
+    }
+  }
+
+  #dequeue(call: Call): void {
+    if (call.deadline !== null) this.#queue.remove(call.deadline);
+    call.deadline = null;
   }
 
   #startTimer(call: Call, left: number, timeout: number, process: 'held' | 'released'): void {

@@ -2,6 +2,7 @@
 
 import { JuteWriter, opcodes, ops } from '@corral/protocol';
 import type { JuteReader, OpName, OpRequest, OpResponse, OpRow } from '@corral/protocol';
+import type { Linked } from '../lib/chain.ts';
 import type { ZkError } from '../lib/errors.ts';
 import type { Watcher } from './watch-registry.ts';
 
@@ -28,6 +29,8 @@ export interface CallSpec<T> {
   readonly expected?: number | undefined;
   /** If true, `maxReplyBytes` does not apply. */
   readonly acceptsAnyReply?: boolean | undefined;
+  /** If true, NoNode gives the result null. An error and its stack would cost more than the rest of the call. */
+  readonly acceptsMissing?: boolean | undefined;
 }
 
 export interface Call<T = unknown> extends CallSpec<T> {
@@ -40,11 +43,20 @@ export interface Call<T = unknown> extends CallSpec<T> {
   readonly traceparent: string | undefined;
   xid: number;
   sentAt: number;
+  /** Set while the call is in the queue of `CallTimeouts`. */
+  deadline: Deadline | null;
   /** Cleanup functions that `CallTimeouts` sets, and calls when the call completes. */
   cancelTimer: (() => void) | null;
   forgetSignal: (() => void) | null;
   resolve(value: T): void;
   reject(error: unknown): void;
+}
+
+export interface Deadline extends Linked<Deadline> {
+  readonly call: Call;
+  readonly at: number;
+  /** For the error message. */
+  readonly timeout: number;
 }
 
 /** Creates a Call field by field, so that all calls share one V8 shape. A spread costs more than sending the call. */
@@ -66,12 +78,14 @@ export const newCall = <T>(
   watcher: spec.watcher,
   expected: spec.expected,
   acceptsAnyReply: spec.acceptsAnyReply,
+  acceptsMissing: spec.acceptsMissing,
   settled: false,
   alwaysQueue: parts.alwaysQueue,
   generation: parts.generation,
   traceparent: parts.traceparent,
   xid: 0,
   sentAt: 0,
+  deadline: null,
   cancelTimer: null,
   forgetSignal: null,
   resolve: parts.resolve,
@@ -84,15 +98,20 @@ const xidAt = 4;
 const scratch = new JuteWriter(4096);
 const scratchBytesMax = 64 * 1024;
 
-export function encodeFrame(code: number, write: (to: JuteWriter) => void, xid = 0): Uint8Array {
+export function encode(write: (to: JuteWriter) => void): Uint8Array {
   scratch.clear();
-  const start = scratch.beginFrame();
-  scratch.int(xid);
-  scratch.int(code);
   write(scratch);
-  scratch.endFrame(start);
   return scratch.length > scratchBytesMax ? scratch.detach(4096) : scratch.toBytes();
 }
+
+export const encodeFrame = (code: number, write: (to: JuteWriter) => void, xid = 0): Uint8Array =>
+  encode((to) => {
+    const start = to.beginFrame();
+    to.int(xid);
+    to.int(code);
+    write(to);
+    to.endFrame(start);
+  });
 
 /** Writes the xid without a DataView: reading `buffer` of a small typed array makes V8 move it off the heap. */
 export function setXid(frame: Uint8Array, xid: number): void {
@@ -104,6 +123,7 @@ export interface CallParts<N extends OpName, T> {
   readonly path: string | null;
   readonly map: (response: OpResponse<N>, answer: Answer) => T;
   readonly watcher?: Watcher | null;
+  readonly acceptsMissing?: boolean;
 }
 
 /** Encodes a request once. Only the xid is filled in each time that it is sent. */
@@ -117,6 +137,7 @@ export function makeCall<N extends OpName, T>(op: N, parts: CallParts<N, T>): Ca
     repeatable: row.access !== 'write',
     watcher: parts.watcher ?? null,
     expected: (parts.request as { readonly version?: number }).version,
+    acceptsMissing: parts.acceptsMissing,
   };
 }
 

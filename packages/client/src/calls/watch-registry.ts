@@ -83,6 +83,13 @@ const consumedBy: Readonly<Record<NodeEventType, readonly OneShotKind[]>> = {
 
 type Table = Map<string, Set<Watcher>>;
 
+function removeFrom(table: Table, watcher: Watcher): boolean {
+  const watchers = table.get(watcher.path);
+  if (watchers?.delete(watcher) !== true) return false;
+  if (watchers.size === 0) table.delete(watcher.path);
+  return true;
+}
+
 export class WatchRegistry {
   readonly #tables: Readonly<Record<Watcher['kind'], Table>> = {
     data: new Map(),
@@ -93,7 +100,7 @@ export class WatchRegistry {
   };
 
   /** Watchers whose read requests are in flight: the server may have set their watches already. */
-  readonly #awaited = new Set<Watcher>();
+  readonly #awaited: Table = new Map();
   /** Watchers of children that have met a recursive watch on their node. In ZooKeeper 3.6 to 3.8, that replaces theirs. */
   readonly #besideRecursive = new WeakSet<Watcher>();
 
@@ -105,7 +112,7 @@ export class WatchRegistry {
 
   /** The same listener on the same path and kind counts once, however often it is registered. */
   add(watcher: Watcher): void {
-    this.#awaited.delete(watcher);
+    this.unexpect(watcher);
     const table = this.#tables[watcher.kind];
     const watchers = table.get(watcher.path);
     if (watchers === undefined) table.set(watcher.path, new Set([watcher]));
@@ -121,21 +128,17 @@ export class WatchRegistry {
 
   /** Registers a watcher whose read was sent. */
   expect(watcher: Watcher): void {
-    this.#awaited.add(watcher);
+    this.#awaited.set(watcher.path, (this.#awaited.get(watcher.path) ?? new Set<Watcher>()).add(watcher));
   }
 
   /** Forgets the watcher of a read that failed or was canceled. Returns false if it was not pending. */
   unexpect(watcher: Watcher): boolean {
-    return this.#awaited.delete(watcher);
+    return removeFrom(this.#awaited, watcher);
   }
 
   /** Removes a watcher. False when it was not registered. */
   remove(watcher: Watcher): boolean {
-    const table = this.#tables[watcher.kind];
-    const watchers = table.get(watcher.path);
-    if (watchers?.delete(watcher) !== true) return false;
-    if (watchers.size === 0) table.delete(watcher.path);
-    return true;
+    return removeFrom(this.#tables[watcher.kind], watcher);
   }
 
   /** Removes all watchers of these kinds from a path and returns their number. */
@@ -166,7 +169,7 @@ export class WatchRegistry {
   }
 
   awaitedAt(path: string, kinds: readonly Watcher['kind'][]): Watcher[] {
-    return [...this.#awaited].filter((watcher) => watcher.path === path && kinds.includes(watcher.kind));
+    return [...(this.#awaited.get(path) ?? [])].filter(({ kind }) => kinds.includes(kind));
   }
 
   /** The watchers that an event fires. One-shot watchers are removed. */

@@ -1,8 +1,8 @@
 // Several operations in one request. A multi is a transaction; a multiRead returns a result or an error for every read.
 
-import { JuteWriter, conditionalSteps, errorCodes, errorName, ops, opcodes, records } from '@corral/protocol';
+import { conditionalSteps, errorCodes, errorName, ops, opcodes, records } from '@corral/protocol';
 import type { OpName, OpRequest, OpRow, JuteReader } from '@corral/protocol';
-import { encodeFrame, encodedCall } from '../calls/call.ts';
+import { encode, encodeFrame, encodedCall } from '../calls/call.ts';
 import type { Answer, CallSpec, EncodedReply } from '../calls/call.ts';
 import type { CallOptions, SubmitOptions } from '../connection/call-options.ts';
 import { toBytes, toData, toNames, toStat } from '../data/results.ts';
@@ -10,6 +10,7 @@ import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts
 import type { Root } from '../data/chroot.ts';
 import { MultiError, makeError, serverError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
+import { amended } from '../lib/util.ts';
 import { announceDelete } from './delete-observers.ts';
 import { checkMethod } from './method-options.ts';
 import { createRequest, setRequest, deriveCreated, toCreated, versionRequest } from './requests.ts';
@@ -51,9 +52,8 @@ const endMarker = { type: -1, done: true, err: -1 };
 const errorType = -1;
 
 function part<N extends OpName>(op: N, path: string, request: OpRequest<N>, decode: Part['decode']): Part {
-  const writer = new JuteWriter();
-  (ops[op] as unknown as OpRow<OpRequest<N>>).request.write(writer, request);
-  return { op, path, request, body: writer.detach(0), decode };
+  const body = encode((to) => (ops[op] as unknown as OpRow<OpRequest<N>>).request.write(to, request));
+  return { op, path, request, body, decode };
 }
 
 const readStat = (from: JuteReader): Stat => toStat(records.statRecord.read(from));
@@ -63,7 +63,7 @@ function conditionalParts(root: Root, op: 'setData' | 'delete', path: string, da
   return conditionalSteps(op, read).map((step) => {
     const request = { path: root.full(path), data: toBytes(data), version: step.version };
     const decode = step.op === 'setData' ? readStat : () => null;
-    return { ...part(step.op, path, request, decode), isCondition: step.op !== op };
+    return amended(part(step.op, path, request, decode), { isCondition: step.op !== op });
   });
 }
 
@@ -102,12 +102,13 @@ export class Multi<Results extends unknown[] = []> {
     const made = createRequest(this.#root, path, data, options);
     const decode = (from: JuteReader): Created => toCreated(this.#root, ops.create2.response.read(from));
     const { mode = 'persistent' } = options;
-    if (made.op === 'createTTL') return this.#add<Created>({ ...part('createTTL', path, made.request, decode), mode });
-    const { op, request } = made;
-    const plain = part('create', path, request, (from, answer) =>
-      deriveCreated(this.#root, ops.create.response.read(from).path, request, answer),
-    );
-    return this.#add<Created>({ ...part(op, path, request, decode), mode, ...(op === 'create2' && { plain }) });
+    const added: Part = amended(part(made.op, path, made.request, decode), { mode });
+    if (made.op !== 'create2') return this.#add<Created>(added);
+    const decodePlain: Part['decode'] = (from, answer) =>
+      deriveCreated(this.#root, ops.create.response.read(from).path, made.request, answer);
+    // Both operations have the same request record.
+    const plain: Part = { op: 'create', path, request: made.request, body: added.body, decode: decodePlain };
+    return this.#add<Created>(amended(added, { plain }));
   }
 
   /** Adds an operation that replaces the data of a node. Its result is the new Stat. */

@@ -1,7 +1,7 @@
 // Read operations. They have no side effects, so they are retried after a connection loss.
 
 import { records } from '@corral/protocol';
-import type { JuteReader } from '@corral/protocol';
+import type { JuteReader, Stat as WireStat } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
 import type { OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
@@ -11,7 +11,7 @@ import { readNames } from '../data/names.ts';
 import { fromWireAcl, toData, toNames, toStat } from '../data/results.ts';
 import type { AclResult, Children, Data, Identity, Stat } from '../data/results.ts';
 import { onAbort } from '../lib/abort.ts';
-import { InvalidDataError, makeError, ZkError } from '../lib/errors.ts';
+import { InvalidDataError, makeError } from '../lib/errors.ts';
 import { recheck } from '../watches/rechecks.ts';
 import type { WatchedRead } from './polling.ts';
 import type { View } from './view.ts';
@@ -60,18 +60,16 @@ export async function decodeData<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8
 export async function exists(view: View, path: string, options: WatchedOptions): Promise<Stat | null> {
   const watcher = watcherOf(view, path, 'exists', options);
   const request = { path: view.root.full(path), watch: watcher !== null && view.watchManager.needsOwnWatch(watcher) };
-  const call = makeCall('exists', { request, path, watcher, map: ({ stat }) => toStat(stat) });
-  let stat: Stat | null = null;
+  const map = ({ stat }: { readonly stat: WireStat }): Stat | null => toStat(stat);
+  const call = makeCall('exists', { request, path, watcher, map, acceptsMissing: true });
   try {
-    stat = await submitRead(view, call, options);
+    const stat = await submitRead(view, call, options);
+    if (watcher !== null && options.isRechecked === true) recheck(view, watcher, stat);
+    return stat;
   } catch (error) {
-    if (!ZkError.is(error, 'NoNode')) {
-      watcher?.release?.();
-      throw error;
-    }
+    watcher?.release?.();
+    throw error;
   }
-  if (watcher !== null && options.isRechecked === true) recheck(view, watcher, stat);
-  return stat;
 }
 
 export function getChildren(

@@ -168,12 +168,12 @@ export class CallTable {
     if (err === errorCodes.Unimplemented) this.#unknown = call.op;
     if (call.settled) return;
     this.#setWatcher(call, err);
-    if (err !== 0) {
+    if (err !== 0 && !(err === errorCodes.NoNode && call.acceptsMissing === true)) {
       return this.reject(call, serverError(err, { op: call.op, path: call.path, expected: call.expected }));
     }
     call.settled = true;
     try {
-      this.#effect({ kind: 'resolve', call, value: call.decode(reader, { zxid, session }) });
+      this.#effect({ kind: 'resolve', call, value: err === 0 ? call.decode(reader, { zxid, session }) : null });
     } catch (error) {
       this.#effect({ kind: 'reject', call, error: ZkError.is(error) ? error : unreadable(call, error) });
       if (!ZkError.is(error)) throw error;

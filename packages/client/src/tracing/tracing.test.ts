@@ -52,6 +52,13 @@ describe('the tracing channels', () => {
     expect(texts.join()).not.toContain('secret');
   });
 
+  it('publish no error for an exists that finds no node', async () => {
+    const published = listen('corral:request');
+    const { client } = await setUpTree();
+    expect(await client.exists('/missing')).toBeNull();
+    expect(published.map(({ stage }) => stage)).toEqual(['start', 'end', 'asyncStart', 'asyncEnd']);
+  });
+
   it('publish connection attempts and watch events', async () => {
     const connects = listen('corral:connect');
     const watches = listen('corral:watch');
