@@ -39,7 +39,7 @@ const dirOf = (path: string): string => join(path, 'waiters');
 
 async function waitingIn(zk: Client, dir: string, signal?: AbortSignal): Promise<Waiting[]> {
   const ranked = inOrder(await namesIn(zk, dir, signal), [base]);
-  return ranked.map(({ name }) => ({ name, ms: Number(/(\d+)-ms-/.exec(name)?.[1] ?? 0) }));
+  return ranked.map(({ name }) => ({ name, ms: Number(/\b(\d+)-ms-/.exec(name)?.[1] ?? 0) }));
 }
 
 const totalMs = (places: readonly Waiting[]): number => places.reduce((sum, { ms }) => sum + ms, 0);

@@ -4,6 +4,7 @@ import { ZkError, warnOnce } from '@corral/client/core';
 import type { Client, Stat } from '@corral/client/core';
 import { join } from '../kernel/paths.ts';
 import { SharedState } from '../kernel/shared-state.ts';
+import { abortable } from '../kernel/waiter.ts';
 import { dubboClass } from './dubbo.ts';
 import { classOf, decodeInstance } from './instance.ts';
 import type { ServiceInstance } from './instance.ts';
@@ -30,6 +31,8 @@ class Sample implements Disposable {
   /** Of the whole service, if that was too large to read. */
   count = 0;
   classes: ReadonlySet<string> = new Set();
+  /** The samples that are being taken, for concurrent registrations. Each scope has its own timeout. */
+  readonly pending = new Map<Client, Promise<void>>();
 
   [Symbol.dispose](): void {
     this.count = 0;
@@ -50,23 +53,24 @@ export async function payloadClassesIn(zk: Client, dir: string, signal?: AbortSi
   const stat = last.count > 0 ? await zk.exists(dir, { signal }).catch(skipUnreadable) : null;
   if (stat !== null && last.holdsFor(stat)) return last.classes;
 
-  const listing = await zk.children(dir, { signal }).catch(skipUnreadable);
-  if (listing === null) return new Set();
-  last.classes = await classesAmong(zk, dir, listing.children, signal);
-  last.cversion = listing.stat.cversion;
-  last.count = listing.children.length > sampleMax ? listing.children.length : 0;
+  const taking = last.pending.get(zk) ?? takeSample(zk, dir, last).finally(() => last.pending.delete(zk));
+  last.pending.set(zk, taking);
+  await abortable(taking, signal);
   return last.classes;
 }
 
-async function classesAmong(
-  zk: Client,
-  dir: string,
-  names: readonly string[],
-  signal?: AbortSignal,
-): Promise<Set<string>> {
+async function takeSample(zk: Client, dir: string, sample: Sample): Promise<void> {
+  const listing = await zk.children(dir).catch(skipUnreadable);
+  const names = listing?.children ?? [];
+  sample.classes = await classesAmong(zk, dir, names);
+  sample.cversion = listing?.stat.cversion ?? 0;
+  sample.count = names.length > sampleMax ? names.length : 0;
+}
+
+async function classesAmong(zk: Client, dir: string, names: readonly string[]): Promise<Set<string>> {
   const stride = Math.ceil(names.length / sampleMax);
   const sample = names.filter((_, at) => at % stride === 0);
-  const nodes = await Promise.all(sample.map((name) => zk.get(join(dir, name), { signal }).catch(skipUnreadable)));
+  const nodes = await Promise.all(sample.map((name) => zk.get(join(dir, name)).catch(skipUnreadable)));
   const classes = nodes.flatMap((node) => (node && classOf(decodeInstance(node.data)?.payload)) ?? []);
   // A reader of Java's maps also reads an object without a class.
   return new Set(classes.filter((name) => !name.startsWith('java.util.')));

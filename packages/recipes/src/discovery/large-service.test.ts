@@ -23,6 +23,12 @@ it('a client samples the formats of a large service once, not for each registrat
   expect(await requestsDuring(stage, () => register(idsFrom(100, 100)))).toBeLessThan(600);
 });
 
+it('concurrent registrations share a sample', async () => {
+  await register(idsFrom(0, 30));
+  const burst = (): Promise<unknown> => Promise.all(idsFrom(30, 100).map((id) => register([id])));
+  expect(await requestsDuring(stage, burst)).toBeLessThan(300);
+});
+
 it('pick sorts the instances once for each change, and follows marks and their end', async () => {
   await register(['a', 'b', 'c']);
   await using view = services(stage.other, '/s').of('api');

@@ -46,6 +46,8 @@ export class ServiceView<P> implements AsyncDisposable {
   readonly #done: Promise<void>;
   /** Resolves after the first attempt to read, also if that was denied. */
   readonly #started: Promise<void>;
+  /** True once `#started` has resolved. Waiting for it would cost much more than a pick. */
+  #isRead = false;
   /** Set while the service's node, or every one of its instances, is unreadable. */
   #denial: ZkError | null = null;
   /** The available instances, until one changes or a mark ends. */
@@ -66,7 +68,10 @@ export class ServiceView<P> implements AsyncDisposable {
     const read = new Promise<void>((resolve) => (isRead = resolve));
     const following = this.#follow(isRead);
     this.#started = Promise.race([read, following.then(() => this.#cache.ready)]);
-    this.ready = this.#started.then(() => this.#throwIfDenied());
+    this.ready = this.#started.then(() => {
+      this.#isRead = true;
+      this.#throwIfDenied();
+    });
     this.ready.catch(() => undefined);
     this.#done = following.then(
       () => this.#notifier.finish(),
@@ -101,7 +106,9 @@ export class ServiceView<P> implements AsyncDisposable {
   async pick(strategy: PickStrategy<P> = 'roundRobin', options: CallSignal = {}): Promise<ServiceInstance<P> | null> {
     const signal = signalOf('pick', options);
     checkOptions('pick', { strategy }, { strategy: strategies });
-    await withOutageTimeout(this.#zk, this.#path, signal, (inner) => abortable(this.#started, inner));
+    signal?.throwIfAborted();
+    if (!this.#isRead)
+      await withOutageTimeout(this.#zk, this.#path, signal, (inner) => abortable(this.#started, inner));
     const { failure } = this.#notifier;
     if (failure !== null && !ZkError.is(failure, 'Closing')) throw failure;
     this.#throwIfDenied();

@@ -29,11 +29,10 @@ export class Waiter implements Disposable {
     this.#zk = zk;
     this.signal = this.#controller.signal;
     this.#stops.push(
-      onAbort(caller, () => this.#controller.abort(caller?.reason)),
+      onAbort(caller, () => this.#abort(caller?.reason)),
       zk.on('session', this.notify),
-      onAbort(zk.closing, () => this.#controller.abort(closedError(path))),
+      onAbort(zk.closing, () => this.#abort(closedError(path))),
     );
-    this.signal.addEventListener('abort', () => this.#wake?.());
   }
 
   /** Notifies after `ms` milliseconds. Returns a function that cancels the timer. */
@@ -63,7 +62,12 @@ export class Waiter implements Disposable {
   [Symbol.dispose](): void {
     for (const stop of this.#stops.splice(0)) stop();
     for (const cancel of this.#timers) cancel();
-    this.#controller.abort(watchesCanceled);
+    this.#abort(watchesCanceled);
+  }
+
+  #abort(reason: unknown): void {
+    this.#wake?.();
+    this.#controller.abort(reason);
   }
 }
 

@@ -26,7 +26,9 @@ test.each([
   const first = await hourly.tryAcquire(hour);
   if (before === 'nobody') await first.release();
   const marker = `/lease/z-${(await stage.zk.exists('/lease')).czxid.toString(16)}`;
-  stage.server.faults.inject({ op: 'get', path: marker, do: { error: 'SystemError' } });
+  // The release has deleted the marker.
+  const op = before === 'nobody' ? 'create' : 'get';
+  stage.server.faults.inject({ op, path: marker, do: { error: 'SystemError' } });
   await expect(hourly.tryAcquire(hour)).rejects.toThrow('SystemError');
   expect((await hourly.holder())?.id).toBe(after);
 });

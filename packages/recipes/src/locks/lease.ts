@@ -255,7 +255,7 @@ export class Lease {
   async #mark(stat: Stat, signal: AbortSignal | undefined): Promise<string | false> {
     const marker = join(this.path, markerName(stat));
     // Not `exists`, for which older servers skip the ACL that `check` applies.
-    if ((await this.#read(signal, marker)) !== null) return marker;
+    if (stat.numChildren > 0 && (await this.#read(signal, marker)) !== null) return marker;
     if (epochOf(stat.mzxid) !== epochOf(stat.czxid)) await this.#dropOlderMarkers(stat, signal);
     const options = { acl: this.#options.acl ?? 'open', signal };
     try {

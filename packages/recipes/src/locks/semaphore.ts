@@ -192,10 +192,11 @@ export class Semaphore {
     const reading = zk.get(this.path, watched).catch((error: unknown) => {
       throw asLoss(error, this);
     });
-    const [{ data }] = await Promise.all([reading, throwIfStrangePermits(zk, this.path, waiter.signal)]);
+    const checking = throwIfStrangePermits(zk, this.path, waiter.signal);
+    const [{ data }, taken] = await Promise.all([reading, this.#count(zk, watched), checking]);
     const size = sizeFrom(data) ?? this.#options.permits;
     if (permits > size) throw new RangeError(`cannot acquire ${permits} permits of ${this.path}: its size is ${size}`);
-    return (await this.#count(zk, watched)) + permits <= size;
+    return taken + permits <= size;
   }
 
   async #count(zk: Client, watched: { readonly watch: () => void; readonly signal: AbortSignal }): Promise<number> {

@@ -169,6 +169,7 @@ export class PersistentNode<T = never> implements AsyncDisposable {
     const { signal } = waiter;
     try {
       if (!this.#isNamed) return await this.#name(signal);
+      if (this.#sessions.size === 0 && this.#zk.state === 'connected') await this.#createIfFree(signal);
       const stat = await this.#zk.exists(this.#path, { signal, watch: waiter.notify });
       if (stat !== null && this.#isOurs(stat)) return await this.#keep(stat, signal);
       this.#data.forget();
@@ -206,6 +207,18 @@ export class PersistentNode<T = never> implements AsyncDisposable {
     if (this.#data.isCurrent) return true;
     await this.#write(signal, (data) => this.#zk.set(this.#path, data, { pin: stat.ephemeralOwner, signal }));
     return false;
+  }
+
+  /** At first the path is usually free. Not looking spares a read, and the event of our own create. */
+  async #createIfFree(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#create(signal);
+    } catch (error) {
+      if (ZkError.is(error, 'NodeExists')) return;
+      // Beside another client's node, `onConflict` decides, whatever else prevents the create.
+      if (!ZkError.is(error) || isTransient(error) || (await this.#zk.exists(this.#path, { signal })) === null)
+        throw error;
+    }
   }
 
   async #create(signal: AbortSignal): Promise<void> {

@@ -114,8 +114,11 @@ async function lockAndApply(
 ): Promise<Migration> {
   const { base = '/migrations', acl = 'open', signal } = options;
   const dir = join(base, childName('a migration', name));
-  const twice = steps.find(({ id }, at) => steps.findIndex((other) => other.id === id) !== at);
-  if (twice !== undefined) throw new RangeError(`invalid migration: two steps have the id ${twice.id}`);
+  const ids = new Set<string>();
+  for (const { id } of steps) {
+    if (ids.has(id)) throw new RangeError(`invalid migration: two steps have the id ${id}`);
+    ids.add(id);
+  }
   signal?.throwIfAborted();
   const recorded = await runCallback(zk, dir, options, () => Promise.all(steps.map(record)));
   if (options.dryRun === true) return describe(await missing(withRetries(zk), dir, recorded, signal));

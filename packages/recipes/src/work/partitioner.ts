@@ -160,11 +160,12 @@ export class Partitions {
           waiting.delete(name);
           controller.abort();
         }
+        const arrivedNames = new Set(arrived.map(({ name }) => name));
         const isOver = (part: OwnPart): boolean => !wanted.has(part.name) || part.signal.aborted;
         // A partition can be lost or reassigned between the arrival of its lock and this point.
         ended = [...held.values(), ...arrived].filter(isOver);
         for (const name of wanted) {
-          if (held.has(name) || waiting.has(name) || arrived.some((part) => part.name === name)) continue;
+          if (held.has(name) || waiting.has(name) || arrivedNames.has(name)) continue;
           this.#waitFor(name, waiting, arrived, { waiter, fail });
         }
         const lost = ended.map(({ name }) => name).filter((name) => held.has(name));
