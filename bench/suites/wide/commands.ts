@@ -1,7 +1,10 @@
-// The commands that read or change many nodes. Those of queues are in queues.ts.
+// The commands that read or change many nodes. Those of queues are in queues.ts, and those of data files in files.ts.
 
+import { writeFile } from 'node:fs/promises';
+import { inWindows } from '@corral/client';
+import { range } from './row.ts';
 import type { Input, Needs, Rows, Site } from './row.ts';
-import { allShapes, fill, onTrees, rewrite } from './shapes.ts';
+import { allShapes, fill, onTrees, rewrite, valueOf } from './shapes.ts';
 import type { ShapeName, TreeRow } from './shapes.ts';
 
 const structures: readonly ShapeName[] = ['wide', 'deep'];
@@ -15,6 +18,18 @@ const settingAcls = (size: number): Needs => ({ reads: size, sets: size });
 
 const twin = (site: Site, shape: ShapeName): Promise<void> => fill(site, shape, `${site.root}-twin`);
 const deleted = ({ zk, root }: Site): Promise<unknown> => zk.deleteTree(root);
+
+const setAll = ({ zk, root, size }: Site): Promise<unknown> =>
+  inWindows(range(size), (n) => zk.set(`${root}/node-${n}`, valueOf(size + n)));
+
+/** Zxids that a row's `prepare` leaves for its command. */
+let [beforeChange, lastChange] = ['', ''];
+const zxidOf = ({ lastZxid }: Site['zk']): string => `0x${lastZxid.toString(16)}`;
+
+async function changeAll(site: Site): Promise<void> {
+  beforeChange = zxidOf(site.zk);
+  await setAll(site);
+}
 
 /** Every format, and every shape in the default one. */
 function fileRows(format: string): Record<string, TreeRow> {
@@ -35,6 +50,7 @@ function fileRows(format: string): Record<string, TreeRow> {
 
 /** A line that zkCli and `corral cli` both take. */
 const shellRow = (needs: (size: number) => Needs, line: (input: Input) => string): TreeRow => ({
+  small: 500,
   needs,
   command: (input) => `cli ${line(input)}`,
   zkCli: line,
@@ -45,15 +61,16 @@ const onTree = onTrees({
   tree: { needs: reading, command: ({ root }) => `tree ${root}` },
   find: { needs: reading, command: ({ root }) => `find ${root} --name *7` },
   du: { needs: reading, command: ({ root }) => `du ${root}` },
-  count: { needs: () => ({ reads: 1 }), command: ({ root }) => `count ${root}` },
+  count: { small: 100, needs: () => ({ reads: 1 }), command: ({ root }) => `count ${root}` },
   ephemerals: { needs: reading, command: ({ root }) => `ephemerals ${root}` },
   grep: { shapes: allShapes, needs: reading, command: ({ root }) => `grep id=7 ${root}` },
   'acl set -R': {
+    small: 500,
     shapes: structures,
     needs: settingAcls,
     command: ({ root }) => `acl set -R ${root} world:anyone:cdrwa`,
   },
-  'rm -r': { shapes: structures, needs: deleting, command: ({ root }) => `rm -r ${root}` },
+  'rm -r': { small: 500, shapes: structures, needs: deleting, command: ({ root }) => `rm -r ${root}` },
   'cli ls -R': shellRow(reading, ({ root }) => `ls -R ${root}`),
   'cli deleteall': shellRow(deleting, ({ root }) => `deleteall ${root}`),
   'cli setAcl -R': { ...shellRow(settingAcls, ({ root }) => `setAcl -R ${root} world:anyone:cdrwa`), small: 300 },
@@ -69,6 +86,24 @@ const onTree = onTrees({
     prepare: twin,
     needs: (size) => reading(2 * size),
     command: ({ root }) => `sync ${root} ${root}-twin`,
+  },
+  'sync, all changed': {
+    small: 100,
+    prepare: (site, shape) => twin(site, shape).then(() => setAll(site)),
+    needs: (size) => ({ reads: 2 * size, sets: size }),
+    command: ({ root }) => `sync ${root} ${root}-twin`,
+  },
+  txn: {
+    small: 50,
+    prepare: ({ root, size, dir }) =>
+      writeFile(
+        `${dir}/txn`,
+        range(size)
+          .map((n) => `set ${root}/node-${n} value-${n}\n`)
+          .join(''),
+      ),
+    needs: (size) => ({ sets: size }),
+    command: ({ dir }) => `txn ${dir}/txn`,
   },
   'cp -r': { shapes: allShapes, needs: copying, command: ({ root }) => `cp -r ${root} ${root}-copy` },
   'mv -r': {
@@ -88,10 +123,38 @@ const onTree = onTrees({
     needs: (size) => ({ reads: size, creates: size }),
     command: ({ root }) => `restore ${root}`,
   },
+  'restore --at': {
+    small: 100,
+    prepare: changeAll,
+    needs: (size) => ({ reads: 2 * size, sets: size }),
+    command: ({ root }) => `restore ${root} --at ${beforeChange}`,
+  },
+  'export --at': {
+    small: 100,
+    prepare: changeAll,
+    needs: exporting,
+    command: ({ root }) => `export ${root} --at ${beforeChange}`,
+  },
+  'diff --from': {
+    small: 100,
+    mayRefuse: true,
+    prepare: changeAll,
+    needs: (size) => reading(2 * size),
+    command: ({ root }) => `diff ${root} --from ${beforeChange}`,
+  },
+  undo: {
+    small: 50,
+    async prepare({ zk, root, size }) {
+      const tx = zk.multi();
+      for (const n of range(size)) tx.delete(`${root}/node-${n}`);
+      await tx.commit();
+      lastChange = zxidOf(zk);
+    },
+    needs: (size) => ({ reads: size, creates: size }),
+    command: () => `undo ${lastChange}`,
+  },
   'history --deleted': { prepare: deleted, needs: reading, command: ({ root }) => `history ${root} --deleted` },
   doctor: { mayRefuse: true, needs: reading, command: () => 'doctor' },
-  'backup run': { needs: reading, command: ({ dir, admin }) => `backup run ${dir}/backup --admin ${admin}` },
-  'snapshot save': { needs: reading, command: ({ dir, admin }) => `snapshot save ${dir} --admin ${admin}` },
 });
 
 const onChanges = { small: 1000, prepare: rewrite, needs: reading };

@@ -102,9 +102,9 @@ export class Bench {
   }
 
   async #prepare({ prepare }: Row, size: number): Promise<Input> {
-    const { connectString, address, adminPort } = this.#server;
+    const { connectString, address, adminPort, dataDir } = this.#server;
     const root = `/input-${++this.#trials}`;
-    const input = { root, size, dir: join(this.#server.dir, root), admin: `${address}:${adminPort}` };
+    const input = { root, size, dir: join(this.#server.dir, root), dataDir, admin: `${address}:${adminPort}` };
     mkdirSync(input.dir);
     const limits = { dir: input.dir, limitSeconds: this.#limitSeconds };
     const zk = await connect(connectString, { callTimeout: 1000 * this.#limitSeconds, maxReplyBytes: 64 << 20 });

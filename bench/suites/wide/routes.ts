@@ -48,6 +48,7 @@ const onTree = onTrees({
   'GET /space': { needs: reading, program: getting((root) => `/space?path=${root}`) },
   'GET /access/open-nodes': { needs: reading, program: getting(() => '/access/open-nodes') },
   'POST /subtree/export': {
+    shapes: allShapes,
     needs: (size) => reading(2 * size),
     program:
       ({ http, root }) =>
@@ -55,6 +56,7 @@ const onTree = onTrees({
         http('/subtree/export', { path: root }),
   },
   'POST /subtree/apply, copy': {
+    shapes: ['wide', 'deep'],
     small: 200,
     needs: (size) => ({ reads: 2 * size, creates: size }),
     program: changing(({ root }) => ({ action: 'copy', path: root, to: `${root}-copy` })),
@@ -95,6 +97,7 @@ export const routeRows: Rows = {
     program: changing(({ root, size }) => ({ action: 'import', nodes: linesOf(size), to: root })),
   },
   'GET /changes': { ...onChanges, program: getting((root) => `/changes?path=${root}&after=oldest&follow=false`) },
+  'GET /storage/verify': { ...onChanges, small: 400, program: getting(() => '/storage/verify?name=log.1') },
   'GET /history': { ...onChanges, small: 100, program: paging((root) => `/history?path=${root}&limit=500`) },
   'GET /txns': { ...onChanges, small: 100, program: paging(() => '/txns?limit=500', 'from') },
 };

@@ -1,4 +1,4 @@
-// What a row of the benchmark is. The tables are commands.ts, routes.ts, recipes.ts and queues.ts.
+// What a row of the benchmark is. The tables are commands.ts, files.ts, routes.ts, recipes.ts and queues.ts.
 
 import type { Client } from '@corral/client';
 import type * as recipes from '@corral/recipes';
@@ -22,6 +22,8 @@ export interface Input {
   readonly size: number;
   /** For files. */
   readonly dir: string;
+  /** That of the server. */
+  readonly dataDir: string;
   /** The admin port, as `host:port`. */
   readonly admin: string;
 }
