@@ -14,6 +14,7 @@ export { restoreGoal, undoGoal } from './goals.ts';
 export { LastAcls } from './last-acls.ts';
 export { LogWalk } from './log-walk.ts';
 export { findLostEphemerals } from './lost-ephemerals.ts';
+export type { LostEphemerals } from './lost-ephemerals.ts';
 export { durationMs, readMoment, readTime, readZxid } from './moment.ts';
 export type { Moment } from './moment.ts';
 export { NodeAccess } from './node-access.ts';

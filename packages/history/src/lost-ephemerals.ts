@@ -4,7 +4,9 @@ import { opcodes } from '@corral/protocol';
 import { GapError } from './archive.ts';
 import type { Archive } from './archive.ts';
 import { LogWalk } from './log-walk.ts';
+import type { Revision, Tree } from './nodes.ts';
 import { replay } from './replay.ts';
+import type { Gap } from './replay.ts';
 import { subtreeScope } from './scope.ts';
 
 export interface LostEphemerals {
@@ -16,33 +18,55 @@ export interface LostEphemerals {
   readonly isComplete: boolean;
 }
 
+/** Listens to a replay. */
+export class EphemeralLog {
+  readonly #owners = new Map<bigint, Map<string, number>>();
+  readonly #ownerBefore = new Map<string, bigint>();
+  #firstDeleteTime = Infinity;
+
+  /** Call it before a node changes. */
+  noteOwner(path: string, tree: Tree): void {
+    const node = tree.ephemeralCount > 0 ? tree.find(path) : -1;
+    if (node >= 0 && tree.kind(node) === 'ephemeral') this.#ownerBefore.set(path, tree.owner(node));
+  }
+
+  add({ txn, op, path, before }: Revision): void {
+    const [owners, owner] = [this.#owners, this.#ownerBefore.get(path)];
+    this.skip(path);
+    if (op === 'create') owners.get(txn.session)?.delete(path);
+    if (before === undefined || (op !== 'delete' && op !== 'create')) return;
+    this.#firstDeleteTime = Math.min(this.#firstDeleteTime, txn.time);
+    if (owner !== undefined && owner !== txn.session)
+      owners.set(owner, (owners.get(owner) ?? new Map<string, number>()).set(path, before.czxid));
+  }
+
+  /** For a change outside the subtree or the range in question. */
+  skip(path: string): void {
+    this.#ownerBefore.delete(path);
+  }
+
+  /** Call it once all changes after the zxid `after` are added. `gaps` are those of the replay. */
+  async result(archive: Archive, after: number, gaps: readonly Gap[]): Promise<LostEphemerals> {
+    const owners = new Map([...this.#owners].filter(([, nodes]) => nodes.size > 0));
+    const isComplete = (await dropClosed(archive, after, owners)) && gaps.every(({ upTo }) => upTo <= after);
+    return { owners, firstDeleteTime: this.#firstDeleteTime, isComplete };
+  }
+}
+
 export async function findLostEphemerals(archive: Archive, top: string, after: number): Promise<LostEphemerals> {
-  const owners = new Map<bigint, Map<string, number>>();
-  const ownerBefore = new Map<string, bigint>();
-  let firstDeleteTime = Infinity;
+  const log = new EphemeralLog();
   const [scope, range] = [
     { ...subtreeScope(top, Infinity), omitsData: true },
     { after, upTo: archive.lastZxid },
   ];
   const gaps = await replay(archive, scope, range, {
     shows(path, { tree }) {
-      const node = tree.find(path);
-      if (node >= 0 && tree.kind(node) === 'ephemeral') ownerBefore.set(path, tree.owner(node));
+      log.noteOwner(path, tree);
       return true;
     },
-    changed({ txn, op, path, before }) {
-      const owner = ownerBefore.get(path);
-      ownerBefore.delete(path);
-      if (op === 'create') owners.get(txn.session)?.delete(path);
-      if (before === undefined || (op !== 'delete' && op !== 'create')) return;
-      firstDeleteTime = Math.min(firstDeleteTime, txn.time);
-      if (owner !== undefined && owner !== txn.session)
-        owners.set(owner, (owners.get(owner) ?? new Map<string, number>()).set(path, before.czxid));
-    },
+    changed: (revision) => log.add(revision),
   });
-  for (const [owner, nodes] of owners) if (nodes.size === 0) owners.delete(owner);
-  const isComplete = (await dropClosed(archive, after, owners)) && gaps.length === 0;
-  return { owners, firstDeleteTime, isComplete };
+  return log.result(archive, after, gaps);
 }
 
 /** Removes the sessions that have ended. Returns false if it stopped at a gap. */

@@ -45,8 +45,10 @@ export interface Revision {
   readonly after: NodeState | undefined;
 }
 
-export function nodeAt(tree: Tree, path: string): NodeState | undefined {
-  const node = tree.find(path);
+export const nodeAt = (tree: Tree, path: string): NodeState | undefined => stateOf(tree, tree.find(path));
+
+/** Takes a result of `tree.find`. */
+export function stateOf(tree: Tree, node: number): NodeState | undefined {
   if (node < 0) return undefined;
   const kind = tree.kind(node);
   return {

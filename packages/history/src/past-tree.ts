@@ -7,7 +7,7 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { GapError, HistoryError, chargeAcls, readSnapshot, replayState } from './archive.ts';
 import type { Archive, StoredSnapshot } from './archive.ts';
 import { LogWalk } from './log-walk.ts';
-import { causeOf, nodeAt, writesOf } from './nodes.ts';
+import { causeOf, nodeAt, stateOf, writesOf } from './nodes.ts';
 import type { NodeTxn, Revision, Tree } from './nodes.ts';
 import { leadsToRules, matches, selectionOf } from './scope.ts';
 import type { Scope } from './scope.ts';
@@ -156,10 +156,11 @@ export class PastTree {
       if (txn.kind === 'multi' && !matches(this.#scope.keeps, path)) continue;
       // The index delivers such a write only by chance, which must not change the result.
       if (op === 'setData' && path !== accessPath && !needsData(this.#scope, listener)) continue;
-      if (!this.#fits(write)) this.#lastMisfit = header.zxid;
+      const node = tree.find(path);
+      if (!this.#fits(write, node)) this.#lastMisfit = header.zxid;
       if (this.#lastMisfit > this.exactFrom) return false;
       if (listener && !changed.has(path) && this.#scope.includes(path) && listener.shows?.(path, this) !== false)
-        changed.set(path, { op, before: nodeAt(tree, path) });
+        changed.set(path, { op, before: stateOf(tree, node) });
       if (this.#scope.omitsData === true && 'data' in write && path !== accessPath) write.data = null;
       tree.apply(header, this.#scope.omitsAcls === true && 'acl' in write ? { ...write, acl: openAcl } : write);
     }
@@ -184,11 +185,10 @@ export class PastTree {
     return paths.sort().map((path) => ({ kind: 'delete', code: 2, path }));
   }
 
-  #fits(write: NodeTxn): boolean {
+  #fits(write: NodeTxn, node: number): boolean {
     const { tree } = this;
     // Accept any version of /zookeeper/config, because servers also write it without a transaction.
     if (write.path === systemPaths.config) return true;
-    const node = tree.find(write.path);
     if (write.kind === 'create') return node < 0 && tree.find(parentPath(write.path)) >= 0;
     if (node < 0) return false;
     if (write.kind === 'delete' || (write.kind === 'setData' && this.#skipsSetData(write.path))) return true;

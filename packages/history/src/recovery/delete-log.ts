@@ -72,7 +72,7 @@ export class DeleteLog {
     const [cacheMax, runsMax] = [archive.memoryMax / 8, archive.memoryMax].map((bytes) => Math.min(bytes, 256 << 20));
     const listener: Listener = {
       shows: (path, past) => {
-        const node = past.tree.find(path);
+        const node = past.tree.ephemeralCount > 0 ? past.tree.find(path) : -1;
         if (node >= 0 && past.tree.kind(node) === 'ephemeral') owners.set(path, past.tree.owner(node));
         if (this.#shows?.(path, past) === false) hidden.add(path);
         return true;

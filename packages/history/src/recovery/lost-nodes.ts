@@ -80,7 +80,8 @@ export class LostNodes {
     if (earlier !== undefined && this.#outlasts(path, earlier, deleted, isChosen)) earlier.successor = 'nobody';
     else if (isChosen) {
       this.#keep(this.lost, path, deleted);
-      for (const ancestor of ancestorsOf(path)) this.#ancestors.add(ancestor);
+      if (!this.#ancestors.has(parentPath(path)))
+        for (const ancestor of ancestorsOf(path)) this.#ancestors.add(ancestor);
     } else {
       this.lost.delete(path);
       if (this.#ancestors.has(path) && !this.parents.has(path)) this.#keep(this.parents, path, deleted);

@@ -5,6 +5,8 @@ import { HistoryError, chargeAcls } from '../archive.ts';
 import type { Archive } from '../archive.ts';
 import { raiseCounter, raiseCountersOf } from '../counters.ts';
 import { isSystemPath, refuseSystemPath } from '../goals.ts';
+import { EphemeralLog } from '../lost-ephemerals.ts';
+import type { LostEphemerals } from '../lost-ephemerals.ts';
 import { nodeAt } from '../nodes.ts';
 import type { Revision, Tree } from '../nodes.ts';
 import type { Listener } from '../past-tree.ts';
@@ -60,6 +62,8 @@ export interface Recovery extends Goal {
   readonly gaps: readonly Gap[];
   /** False if `mayRead` refused one of the nodes. */
   readonly isReadable: boolean;
+  /** What `findLostEphemerals` would find after `at`, without another replay. Only if there are `deleters`. */
+  readonly lostEphemerals: () => Promise<LostEphemerals>;
   /** The goal without the nodes that were consumed after the history was read. Throws HistoryError. */
   readonly against: (live: LiveNodes) => Goal;
   /** Takes the history after the write, and returns `kept` as it is then. Throws HistoryError if nodes are missing. */
@@ -80,7 +84,8 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   const runs = log.runs.filter((run) => choice.ranges.of(run).some(({ isReverted }) => isReverted));
   const start = runs.reduce((zxid, { first }) => Math.min(zxid, first.previous), archive.lastZxid);
   const nodes = new LostNodes(top, choice.ranges, request.prefer);
-  const tree = runs.length === 0 ? undefined : await follow(archive, request, start, nodes);
+  const followed = runs.length === 0 ? undefined : await follow(archive, request, start, nodes);
+  const tree = followed?.tree;
   const { targets, existing, kept, isReadable } = await targetsOf(nodes, tree, request);
   const returns = (path: string): boolean => targets.has(path);
   const deleters = [...nodes.deleters.values()].map((one) => ({
@@ -112,6 +117,7 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
     doubles: [...nodes.doubles],
     gaps: await hidingGaps(archive, top, [...(await gapAtStart(archive, log.beginsAfter, first)), ...gaps], first),
     isReadable,
+    lostEphemerals: () => followed!.ephemerals.result(archive, goal.at, followed!.gaps),
     against: (live) => withoutConsumed(goal, existing, live, archive.lastZxid),
     async verify(newer) {
       if (newer.lastZxid <= archive.lastZxid) return kept;
@@ -121,7 +127,7 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
       const now = await follow(source, request, archive.lastZxid, nodes, (revision) => checkEnded(revision, deleting));
       checkNotTaken([...nodes.reissued].filter(returns));
       // A client may have recreated a node between the plan and the write.
-      const { kept: differing } = await targetsOf(nodes, now ?? tree, { path: top });
+      const { kept: differing } = await targetsOf(nodes, now.tree ?? tree, { path: top });
       const known = new Set(kept);
       return differing.filter(
         (path) => known.has(path) || (!existing.has(path) && nodes.lost.get(path)?.successor === 'client'),
@@ -130,27 +136,38 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   };
 }
 
-/** Replays the subtree with its data, and returns the tree after its last change. A `check` must see every change. */
+interface Followed {
+  /** After the last change; undefined if there was none. */
+  readonly tree: Tree | undefined;
+  /** From the first chosen delete on. */
+  readonly ephemerals: EphemeralLog;
+  readonly gaps: readonly Gap[];
+}
+
+/** Replays the subtree with its data. A `check` must see every change. */
 async function follow(
   archive: Archive,
   request: RecoveryRequest,
   after: number,
   nodes: LostNodes,
   check?: (revision: Revision) => void,
-): Promise<Tree | undefined> {
+): Promise<Followed> {
   const { path: top, mayRead } = request;
   const includes = (path: string): boolean => (isWithin(path, top) || isWithin(top, path)) && !isSystemPath(path);
-  const unreadable = new Set<string>();
+  const [unreadable, ephemerals] = [new Set<string>(), new EphemeralLog()];
   let tree: Tree | undefined;
   const listener: Listener = {
     shows(path, past) {
       if (mayRead?.(path, past) === false) unreadable.add(path);
+      ephemerals.noteOwner(path, past.tree);
       return true;
     },
     changed(revision, past) {
       tree = past.tree;
       check?.(revision);
       nodes.add(revision, !unreadable.delete(revision.path));
+      if (nodes.deleters.size > 0 && isWithin(revision.path, top)) ephemerals.add(revision);
+      else ephemerals.skip(revision.path);
       chargeAcls(archive, tree.acls.heapBytes + nodes.aclBytes);
       if (nodes.bytes > archive.memoryMax)
         throw new HistoryError('tooLarge', `the deleted nodes exceed ${byteText(archive.memoryMax)} of memory`);
@@ -164,7 +181,7 @@ async function follow(
   );
   if (check !== undefined && gaps.length > 0)
     throw new HistoryError('gap', `the restore cannot be checked: the history has a gap after ${formatZxid(after)}`);
-  return tree;
+  return { tree, ephemerals, gaps };
 }
 
 async function targetsOf(nodes: LostNodes, tree: Tree | undefined, { overwrite }: RecoveryRequest) {
@@ -213,6 +230,7 @@ function withoutConsumed(goal: Goal & { top: string }, existing: Set<string>, li
       'conflict',
       `${goal.top} was deleted after ${formatZxid(end)}, where this history ends; try again, or use a newer history`,
     );
+  if ([...existing].every((path) => live.has(path))) return goal;
   const targets = new Map(goal.targets);
   const parents = new Set<string>();
   // The targets have parents first.

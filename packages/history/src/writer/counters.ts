@@ -24,7 +24,8 @@ export const isSequential = ({ targets }: Goal, path: string): boolean =>
   numberOf(path) < (targets.get(parentPath(path))?.node?.sequence ?? 0);
 
 export function countChild(counts: Map<string, number>, child: string): void {
-  counts.set(parentPath(child), (counts.get(parentPath(child)) ?? 0) + 1);
+  const parent = parentPath(child);
+  counts.set(parent, (counts.get(parent) ?? 0) + 1);
 }
 
 /** Leaves out the nodes whose children prove that they never issued a number. */

@@ -1,7 +1,7 @@
 // Finds the live clients that a delete has affected. No restore brings back their ephemeral nodes and watches.
 
 import { hexOf, objectsIn, textOf } from '@corral/admin-client';
-import { findLostEphemerals } from '@corral/history';
+import type { LostEphemerals } from '@corral/history';
 import { formatSessionId, formatZxid, labelJson, withSuperuserNamed } from '@corral/protocol';
 import { AdminPorts } from '../../admin-client/admin-ports.ts';
 import { failureLines } from '../../admin-client/failures.ts';
@@ -45,13 +45,9 @@ export async function affectedClients(
   invocation: Invocation,
   history: History,
   deletes: Deletes,
+  { owners, firstDeleteTime, isComplete }: LostEphemerals,
 ): Promise<AffectedClients> {
   const chroot = new Chroot(invocation.globals);
-  const { owners, firstDeleteTime, isComplete } = await findLostEphemerals(
-    history.archive,
-    deletes.path,
-    deletes.after,
-  );
   history.hideProgress();
   const { clients, unknown } = await askWatchers(invocation, deletes, firstDeleteTime);
   if (!isComplete) unknown.push(`the history after ${formatZxid(deletes.after)} has a gap`);

@@ -1,7 +1,25 @@
 // Shows the plan of an undo or restore, and applies it after confirmation.
 
-import { HistoryError, OtherReadersError, counterDoubt, planOf, readLive, totalsOf } from '@corral/history';
-import type { Checked, CounterOptions, CounterSearch, Goal, LiveNodes, Moment, Plan, Skipped } from '@corral/history';
+import {
+  HistoryError,
+  OtherReadersError,
+  counterDoubt,
+  findLostEphemerals,
+  planOf,
+  readLive,
+  totalsOf,
+} from '@corral/history';
+import type {
+  Checked,
+  CounterOptions,
+  CounterSearch,
+  Goal,
+  LiveNodes,
+  LostEphemerals,
+  Moment,
+  Plan,
+  Skipped,
+} from '@corral/history';
 import { formatZxid } from '@corral/protocol';
 import { withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';
@@ -43,6 +61,8 @@ export interface Revert {
   readonly result?: string;
   readonly isUndo?: boolean;
   readonly counters?: CounterSearch;
+  /** Saves the replay that would find them. */
+  readonly lostEphemerals?: () => Promise<LostEphemerals>;
   /** Adapts the goal to the live tree. */
   readonly against?: (live: LiveNodes) => Goal;
   /** Runs once the plan is shown. Throws if the user must decide more. */
@@ -80,7 +100,10 @@ async function planAndApply(invocation: Reverting, task: Task, found: Revert, hi
   const { plan } = checked;
   const followsDelete = totalsOf(plan).create > 0 || plan.skipped.some(({ reason }) => reason === 'ephemeral');
   const deleted = { path: found.path, after: found.goal.at };
-  const clients = followsDelete ? await affectedClients(invocation, history, deleted) : undefined;
+  const { lostEphemerals = () => findLostEphemerals(history.archive, deleted.path, deleted.after) } = found;
+  const clients = followsDelete
+    ? await affectedClients(invocation, history, deleted, await lostEphemerals())
+    : undefined;
   history.hideProgress();
   await show(invocation, { ...found, json: { ...found.json, clients } }, checked);
   showWarnings(checked, context, (path) => new Chroot(globals).shown(path));

@@ -96,6 +96,7 @@ async function find(given: Restoring, history: History, path: string, askLine: A
     result: report.result,
     goal: recovery,
     path,
+    lostEphemerals: recovery.lostEphemerals,
     against: recovery.against,
     command: restoreCommand(invocation, path),
     settle: question && (() => settle(invocation, recovery, question, ask)),
