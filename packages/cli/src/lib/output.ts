@@ -53,7 +53,8 @@ export async function report(context: Context, format: OutputFormat, { value, ro
 
 /** Prints one value: indented for `json`, on one line for `ndjson`, as a document for `yaml`. */
 export async function printJson(context: Context, format: OutputFormat, value: object): Promise<void> {
-  if (format === 'yaml') context.stdout.write(Buffer.from(`---\n${(await import('yaml')).stringify(value)}`));
+  if (format === 'yaml')
+    context.stdout.write(Buffer.from(`---\n${(await import('@corral/shell/yaml')).yamlOf(value)}`));
   else if (format === 'table') context.stdout.write(await table([value]));
   else context.stdout.write(`${JSON.stringify(value, null, format === 'json' ? 2 : 0)}\n`);
 }

@@ -6,7 +6,7 @@ import { UsageError, advising } from '../lib/exit-codes.ts';
 
 const heapBytes = heapLimit();
 const memoryBytes = hardMemoryLimit();
-const heapBytesPerNode = { tree: 2000, export: 2000, 'YAML export': 14_000 };
+const heapBytesPerNode = { tree: 2000, export: 2000, 'YAML export': 6000 };
 const inParts = 'process one subtree at a time';
 
 export function checkNodeCount(source: keyof typeof heapBytesPerNode, count: number): void {

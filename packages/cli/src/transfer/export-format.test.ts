@@ -65,7 +65,7 @@ it('reads YAML that uses an anchor on every node', async () => {
 
 it.each([
   [
-    'alias count',
+    'aliases expand',
     `a0: &a0 x\n${Array.from({ length: 30 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]\n`).join('')}`,
   ],
   ['limit of an export', `x: &x ${'x'.repeat(1e6)}\nnodes:\n${'- {path: /a, data: *x}\n'.repeat(600)}`],

@@ -4,10 +4,10 @@ export class ExportError extends Error {
 }
 
 /** Rethrows any error of `read` as an ExportError that names the part of the file. */
-export function inPart<T>(part: string, read: () => T): T {
+export function inPart<T>(part: string | (() => string), read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new ExportError(`${part}: ${(cause as Error).message}`, { cause });
+    throw new ExportError(`${typeof part === 'string' ? part : part()}: ${(cause as Error).message}`, { cause });
   }
 }

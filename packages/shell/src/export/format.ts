@@ -5,7 +5,6 @@ import type { OptionCheck } from '@corral/client/core';
 import { isRecord, parseJson, pathProblem } from '@corral/protocol';
 import { checkEndMarker, lacksHeader, ndjsonHeader, whyIncomplete, withEndMarker } from './completeness.ts';
 import { ExportError, inPart } from './error.ts';
-import { yamlOfRows } from './yaml-slices.ts';
 
 export { ExportError };
 
@@ -51,8 +50,8 @@ export async function exportText(root: string, nodes: readonly NodeJson[], forma
   const [head, rows] = [{ corral: formatVersion, root }, withNeededCounters(nodes)];
   if (format === 'ndjson') return [ndjsonHeader(head, rows), ...rows.map((row) => JSON.stringify(row)), ''].join('\n');
   if (format === 'json') return `${JSON.stringify({ ...head, nodes: rows }, null, 2)}\n`;
-  const yaml = await import('yaml');
-  return withEndMarker(yaml.stringify(head), yamlOfRows(yaml, rows));
+  const { yamlOf, yamlOfRows } = await import('./yaml.ts');
+  return withEndMarker(yamlOf(head), yamlOfRows(rows));
 }
 
 export interface Export<N> {
@@ -101,10 +100,14 @@ function parseNodes<N extends { readonly path: string }>(rows: readonly unknown[
   // Add up the data sizes after parsing: YAML aliases let a small file repeat a large value many times.
   const lengths = rows.map((row) => (isRecord(row) && typeof row['data'] === 'string' ? row['data'].length : 0));
   reader.checkDataLength(lengths.reduce((a, b) => a + b, 0));
-  const nodes = rows.map((row, index) => {
-    const name = isRecord(row) && typeof row['path'] === 'string' ? JSON.stringify(row['path']) : index + 1;
-    return inPart(`node ${name} of the export`, () => reader.nodeOf(checkedNode(row as NodeJson)));
-  });
+  const nameOf = (row: unknown, index: number): string =>
+    `node ${isRecord(row) && typeof row['path'] === 'string' ? JSON.stringify(row['path']) : index + 1} of the export`;
+  const nodes = rows.map((row, index) =>
+    inPart(
+      () => nameOf(row, index),
+      () => reader.nodeOf(checkedNode(row as NodeJson)),
+    ),
+  );
   const paths = new Set<string>();
   for (const { path } of nodes) {
     if (paths.has(path)) throw new ExportError(`the export has the node ${JSON.stringify(path)} twice`);
@@ -146,6 +149,7 @@ function rowsOf(document: Record<string, unknown>): unknown[] {
 }
 
 const aclChecks = { scheme: kinds.text, id: kinds.text, perms: kinds.text };
+const aclKeys = Object.keys(aclChecks);
 
 /** Unknown fields are rejected, because a misspelled one would silently drop data. */
 const nodeChecks: Readonly<Record<keyof NodeJson, OptionCheck>> = {
@@ -180,7 +184,7 @@ function validateNode(node: NodeJson): void {
   if (problem !== undefined) throw new ExportError(problem);
   for (const rule of acl ?? []) {
     checkOptions('an access rule', rule, aclChecks);
-    const missing = Object.keys(aclChecks).find((name) => !Object.hasOwn(rule, name));
+    const missing = aclKeys.find((name) => !Object.hasOwn(rule, name));
     if (missing !== undefined) throw new ExportError(`an access rule has no "${missing}"`);
   }
 }
@@ -198,24 +202,8 @@ async function read(text: string, { checkNodeCount }: Reader<unknown>): Promise<
   for (let count = 1; pathKeys.test(text); count++) checkNodeCount?.(isJson ? 'export' : 'YAML export', count);
   if (isJson) return inPart(where, () => readJson(text));
   checkEndMarker(text);
-  const yaml = await import('yaml');
-  return inPart(where, (): unknown => {
-    try {
-      const document = yaml.parseDocument(text);
-      // Treat YAML warnings as errors: an unknown tag is only a warning, but drops part of the value.
-      const problem = document.errors.at(0) ?? document.warnings.at(0);
-      if (problem?.code === 'MULTIPLE_DOCS')
-        throw new ExportError(
-          `a second YAML document begins at line ${problem.linePos?.[0].line}; an export is one document: split the file, or remove that "---"`,
-        );
-      if (problem !== undefined) throw problem;
-      // Only nested aliases (a YAML bomb) can expand more often than the text has characters.
-      return document.toJS({ maxAliasCount: text.length });
-    } catch (cause) {
-      if (!String(cause).includes('Maximum call stack size')) throw cause;
-      throw new ExportError('the YAML is nested too deeply: "nodes" is a flat list', { cause });
-    }
-  });
+  const { parseYaml } = await import('./yaml.ts');
+  return inPart(where, () => parseYaml(text));
 }
 
 /** Parses an export as one JSON document, or as ndjson: a header line followed by one node per line. */
