@@ -24,9 +24,12 @@ export interface Described {
   readonly details: NodeDetails | undefined;
 }
 
+/** The client copies a request at once, so one buffer serves all. */
+const to = new JuteWriter();
+
 /** For a missing node, it returns null, or details of the kind `missing`. */
 export async function describeNode(client: Client, path: string, call: CallOptions): Promise<Described | null> {
-  const to = new JuteWriter();
+  to.clear();
   ops.getACL.request.write(to, { path: client.fullPath(path) });
   askForDetails(to);
   const reply = await ifExists(sendRecord(client, 'getACL', path, to.view(), call));

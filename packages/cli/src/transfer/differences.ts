@@ -25,11 +25,22 @@ export async function showDifferences(
   globals: GlobalOptions,
   context: Context,
 ): Promise<void> {
-  const [left, right] = [await readTreeSource(a, globals, context), await readTreeSource(b, globals, context)];
+  // A file comes first, because it may be refused. The first side tells which values to expect on the second.
+  const isSwapped = a.kind === 'tree' && b.kind === 'file';
+  const first = await readTreeSource(isSwapped ? b : a, globals, context);
+  const smallValues = flags.acl === true ? undefined : smallValuesOf(first);
+  const second = await readTreeSource(isSwapped ? a : b, globals, context, { smallValues });
+  const [left, right] = isSwapped ? [second, first] : [first, second];
   if (isMissing(a, left) && isMissing(b, right))
     throw new CodedError('NoNode', `neither ${nameOf(a)} nor ${nameOf(b)} exists`);
   await reportDifferences(left, right, flags, globals, context);
 }
+
+/** A window of such values has at most 1 MiB. */
+const smallValueBytes = 4096;
+
+const smallValuesOf = ({ nodes }: Copied): Set<string> =>
+  new Set(nodes.filter(({ data }) => (data?.length ?? 0) <= smallValueBytes).map(({ path }) => path));
 
 /** With `detailed`, changed data is shown as a diff instead of two previews. */
 export async function reportDifferences(

@@ -4,7 +4,9 @@ import { stat } from 'node:fs/promises';
 import { ZkError } from '@corral/client';
 import { accessPath } from '@corral/core';
 import type { Context } from '../lib/context.ts';
-import { asPersistent, below, isWithin, readNodes } from '../nodes/subtree.ts';
+import { readNodes } from '../nodes/read-nodes.ts';
+import type { ReadOptions } from '../nodes/read-nodes.ts';
+import { asPersistent, below, isWithin } from '../nodes/subtree.ts';
 import type { Copied } from '../nodes/subtree.ts';
 import { warn } from '../lib/user-input.ts';
 import { withClient } from '../connection/with-client.ts';
@@ -66,21 +68,25 @@ async function isLocalFile(path: string): Promise<boolean> {
 
 const fileAdvice = (path: string): string => `to read the local file, write file:${path}`;
 
-/**
- * Reads all nodes; a missing subtree is empty. With `complete`, a possibly truncated file is an error. With `latest`, a
- * server that lags behind its leader first catches up.
- */
+interface SourceOptions extends Pick<ReadOptions, 'smallValues'> {
+  /** Makes a possibly truncated file an error. */
+  readonly complete?: boolean;
+  /** Lets a server that lags behind its leader catch up first. */
+  readonly latest?: boolean;
+}
+
+/** Reads all nodes; a missing subtree is empty. */
 export async function readTreeSource(
   location: TreeSource,
   globals: GlobalOptions,
   context: Context,
-  { complete = false, latest = false } = {},
+  { complete = false, latest = false, smallValues }: SourceOptions = {},
 ): Promise<Copied> {
   if (location.kind === 'file') return part(await readExport(location.file, context, complete), location.top);
   const { path } = location;
   const found = await atTree(location, globals, 'one command', async (task) => {
     if (latest) await task.client.sync('/', task.call);
-    return readTree(task, path, context);
+    return readTree(task, path, context, { smallValues });
   });
   if (isMissing(location, found) && (await isLocalFile(path)))
     warn(context, `there is no node ${path}; ${fileAdvice(path)}`);
@@ -131,13 +137,13 @@ async function hasRules({ client, call }: Task): Promise<boolean> {
   }
 }
 
-export async function readTree(task: Task, path: string, context: Context, denied?: Set<string>): Promise<Copied> {
+export async function readTree(task: Task, path: string, context: Context, options: ReadOptions): Promise<Copied> {
   const { client, call } = task;
   if ((await client.exists(path, call)) === null) return { nodes: [], skipped: [] };
   if (await hasRules(task)) context.stderr.write(rulesWarning);
   const shown = progress(context, 'nodes read');
   try {
-    const found = await readNodes(client, path, call, { onProgress: shown.count, denied });
+    const found = await readNodes(client, path, call, { ...options, onProgress: shown.count });
     return { ...found, nodes: found.nodes.map(asPersistent) };
   } finally {
     shown.end();

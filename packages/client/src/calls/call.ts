@@ -2,6 +2,7 @@
 
 import { JuteWriter, opcodes, ops } from '@corral/protocol';
 import type { JuteReader, OpName, OpRequest, OpResponse, OpRow } from '@corral/protocol';
+import { toResultBytes } from '../data/results.ts';
 import type { Linked } from '../lib/chain.ts';
 import type { ZkError } from '../lib/errors.ts';
 import type { Watcher } from './watch-registry.ts';
@@ -153,7 +154,7 @@ export const encodedCall = (op: OpName, path: string, body: Uint8Array): CallSpe
   path,
   frame: encodeFrame(opcodes[op], (to) => to.raw(body)),
   decode: ({ bytes, at, remaining }, { zxid }) => ({
-    body: new Uint8Array(bytes.subarray(at, at + remaining)),
+    body: toResultBytes(bytes.subarray(at, at + remaining)),
     zxid: Number(zxid),
   }),
   repeatable: op === 'getACL',

@@ -82,6 +82,37 @@ it('mv -r and cp -r refuse before they read the subtree', async () => {
   await succeeds(usual, `rm -r -y ${from}`);
 });
 
+it('export lists no leaf, and diff reads a small value with one request', async () => {
+  await succeeds(
+    usual,
+    'import file /few',
+    exported(200, (n) => `/${n}`),
+  );
+  const { stats } = usual.server.server.host.engine.inspect();
+  const listings = stats.operations(opcodes.getChildren2);
+  const file = await succeeds(usual, 'export /few');
+  expect(stats.operations(opcodes.getChildren2) - listings).toBe(1);
+  for (const line of ['set /few/1 changed', 'create /few/2/new', 'rm /few/3']) await succeeds(usual, line);
+  const before = stats.operations(opcodes.getACL);
+  const { out } = await usual(['diff', '/few', 'file', '-o', 'json'], { files: { file } });
+  expect(JSON.parse(out)).toEqual([
+    { path: '/1', difference: 'data' },
+    { path: '/2/new', difference: 'only in a' },
+    { path: '/3', difference: 'only in b' },
+  ]);
+  expect(stats.operations(opcodes.getACL) - before).toBe(2);
+});
+
+it('export --skip-unreadable skips a node whose ACL it may read, but not its value', async () => {
+  for (const path of ['/mixed', '/mixed/open', '/mixed/leaf', '/mixed/parent', '/mixed/parent/child'])
+    await succeeds(usual, `create ${path}`);
+  for (const name of ['leaf', 'parent']) await succeeds(usual, `-y acl set /mixed/${name} world:anyone:a`);
+  expect((await usual(['export', '/mixed'])).err).toMatch(/NoAuth.*--skip-unreadable/);
+  const { out, err } = await usual(['export', '/mixed', '--skip-unreadable']);
+  expect(JSON.parse(out)).toMatchObject({ nodes: [{ path: '' }, { path: '/open' }] });
+  expect(err.match(/(?<=skipped )\S+/g)?.toSorted()).toEqual(['/mixed/leaf', '/mixed/parent']);
+});
+
 it('du, find and rm -r show their progress on a terminal, and erase it before they print', async () => {
   await succeeds(
     usual,

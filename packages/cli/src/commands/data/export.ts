@@ -101,7 +101,7 @@ async function read(
   return atTree(location, globals, 'one command', async (task) => {
     await task.client.get(location.path, task.call);
     const denied = flags.skipUnreadable === true ? new Set<string>() : undefined;
-    const found = await readTree(task, location.path, context, denied).catch((error: unknown) => {
+    const found = await readTree(task, location.path, context, { denied }).catch((error: unknown) => {
       if (!denied && hasCode(error, 'NoAuth')) (error as Error).message += '; --skip-unreadable exports the rest';
       throw error;
     });
