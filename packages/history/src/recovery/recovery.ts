@@ -85,8 +85,7 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   const start = runs.reduce((zxid, { first }) => Math.min(zxid, first.previous), archive.lastZxid);
   const nodes = new LostNodes(top, choice.ranges, request.prefer);
   const followed = runs.length === 0 ? undefined : await follow(archive, request, start, nodes);
-  const tree = followed?.tree;
-  const { targets, existing, kept, isReadable } = await targetsOf(nodes, tree, request);
+  const { targets, existing, kept, isReadable } = await targetsOf(nodes, followed?.tree, request);
   const returns = (path: string): boolean => targets.has(path);
   const deleters = [...nodes.deleters.values()].map((one) => ({
     ...one,
@@ -127,7 +126,7 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
       const now = await follow(source, request, archive.lastZxid, nodes, (revision) => checkEnded(revision, deleting));
       checkNotTaken([...nodes.reissued].filter(returns));
       // A client may have recreated a node between the plan and the write.
-      const { kept: differing } = await targetsOf(nodes, now.tree ?? tree, { path: top });
+      const { kept: differing } = await targetsOf(nodes, now.tree ?? followed?.tree, { path: top });
       const known = new Set(kept);
       return differing.filter(
         (path) => known.has(path) || (!existing.has(path) && nodes.lost.get(path)?.successor === 'client'),

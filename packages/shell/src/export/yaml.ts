@@ -40,7 +40,6 @@ const schema = CORE_SCHEMA.withTags(
 );
 
 /** YAML requires an escape for these, but exports up to Corral 0.5.0 have U+FFFE and U+FFFF as they are. */
-// oxlint-disable-next-line no-control-regex
 const unprintable = /[\x01-\x08\v\f\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]/g;
 
 const maxDepth = 100;
