@@ -25,7 +25,7 @@ export type { MemberParts } from './host/member-ports.ts';
 export { replicaOptions, tuningOf } from './host/replica-options.ts';
 export { trimHeap } from './host/trim-heap.ts';
 export { NoRoomForSnapshot, readState } from './host/uploaded-state.ts';
-export { compiledAhead, heapFor, setV8Flags } from './host/v8-flags.ts';
+export { compiledAhead, heapFor, limitHeapGrowth, setV8Flags } from './host/v8-flags.ts';
 export { LoadMeter, loadWindowMs } from './load/load-meter.ts';
 export { growthOf, trafficOf } from './load/report.ts';
 export type { ReportParts } from './load/report.ts';

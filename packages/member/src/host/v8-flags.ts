@@ -32,6 +32,13 @@ export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
   setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
 }
 
+/** For a command that plans the writes of a whole subtree. V8 would let garbage grow to several times that plan. */
+export function limitHeapGrowth(): void {
+  if (areSet) return;
+  areSet = true;
+  if (usesInternals()) setFlagsFromString('--heap-growing-percent=50');
+}
+
 let isCompiled = false;
 
 /**

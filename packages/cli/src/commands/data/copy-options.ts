@@ -2,6 +2,7 @@
 
 import { readVisible } from '@corral/history';
 import type { Goal, LiveNodes } from '@corral/history';
+import { limitHeapGrowth } from '@corral/member';
 import { parentPath } from '@corral/protocol';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
@@ -53,6 +54,7 @@ export async function checkPlaces(task: Task, from: string, to: string, flags: C
 }
 
 export async function source(task: Task, from: string, flags: CopyFlags, context: Context): Promise<Copied> {
+  limitHeapGrowth();
   const found = await readNodes(task.client, from, task.call, { recursive: flags.recursive === true });
   const children = (await task.client.exists(from, task.call))?.numChildren ?? 0;
   if (flags.recursive !== true && children > 0)

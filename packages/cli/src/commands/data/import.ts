@@ -1,3 +1,4 @@
+import { limitHeapGrowth } from '@corral/member';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { overwrites } from '@corral/history';
@@ -51,6 +52,7 @@ async function importFile(file: string, path: string, command: Command, context:
   const [globals, flags] = [globalsOf(command), command.opts<ImportFlags>()];
   if (flags.acl === true && flags.onConflict === 'skip')
     throw new UsageError('--acl changes existing nodes, but --on-conflict skip leaves them alone: choose one');
+  limitHeapGrowth();
   const { root, nodes: found } = await readExport(file, context, flags.prune === true);
   const source = flags.acl === false ? writable(found, path, flags) : found;
   await withClient(globals, 'one command', async (task) => {

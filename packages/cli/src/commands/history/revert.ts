@@ -20,6 +20,7 @@ import type {
   Plan,
   Skipped,
 } from '@corral/history';
+import { limitHeapGrowth } from '@corral/member';
 import { formatZxid } from '@corral/protocol';
 import { withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';
@@ -82,6 +83,7 @@ const skipTexts: Readonly<Record<Skipped['reason'], string>> = {
 
 export function revert(invocation: Reverting, find: (history: History) => Promise<Revert>): Promise<void> {
   invocation.context.ignoreClosedStdout?.();
+  limitHeapGrowth();
   return withHistory(invocation, async (history) => {
     const found = await find(history);
     history.hideProgress();
