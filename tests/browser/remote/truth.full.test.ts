@@ -84,6 +84,8 @@ test('an operator on call can trust the pages', async () => {
   await tab.visit('recipes');
   await tab.screenshot('truth-locks-chinese');
   await tab.visit('tree?path=/GBK');
+  await tab.sees('d6 d0 ce c4', 'pre');
+  await page.getByRole('link', { name: 'GBK', exact: true }).last().click();
   await tab.sees('中文', 'pre');
   await tab.screenshot('truth-gbk');
   for (const name of ['编辑', '按 GBK 编辑']) await tab.button(name).click();

@@ -1,38 +1,74 @@
 // The difference between two values of a node, for the editor, the history and the plan of a restore.
 
 import type { Node } from '@corral/api';
-import { textIn } from '@corral/protocol';
+import { charsets, textIn } from '@corral/protocol';
+import type { Charset } from '@corral/protocol';
 import { useMemo, useState } from 'preact/hooks';
 import { formatCount } from '../format.ts';
 import { t } from '../strings/tree.ts';
 import { Folded, Rest } from '../ui/folded.tsx';
 import { differingSpans, unifiedDiff } from './diff.ts';
-import { bytesOf, formatJson, guessFormat, hexLines } from './formats.ts';
+import { bytesOf, charsetNames, formatJson, guessFormat, hexLines } from './formats.ts';
 import './data-diff.css';
 
 type Data = Pick<Node, 'data' | 'encoding'>;
 
 const elements = { '+': 'ins', '-': 'del', ' ': 'div' } as const;
 
-/** The first line names the encoding, so that a change of it shows. Undefined for binary data. */
-function labeledText(value: Data): string | undefined {
+/** The first line names the charset, so that a change of it shows. Undefined if the data is no text in this charset. */
+function labeledText(value: Data, charset: Charset): string | undefined {
   if (value.encoding === 'utf8') return value.data ? `(UTF-8)\n${value.data}` : '';
-  return guessFormat(value) === 'gbk' ? `(GBK)\n${textIn('gbk', bytesOf(value))}` : undefined;
+  const text = textIn(charset, bytesOf(value));
+  return text && `(${charsetNames[charset]})\n${text}`;
 }
 
-/** Compares binary data in hex, and JSON with one value per line, so that its layout does not count. */
-export function DataDiff({ before, after }: { readonly before: Data; readonly after: Data }) {
-  const [old, now] = useMemo(() => {
-    const both = [before, after];
-    if (both.some(({ encoding }) => encoding === 'base64')) {
-      const texts = both.map(labeledText);
-      const isText = !texts.includes(undefined) && texts[0] !== texts[1];
-      return both.map((one, at) => (isText ? texts[at]! : hexLines(bytesOf(one))));
-    }
-    return both.map((one) => (guessFormat(one) === 'json' ? formatJson(one.data!) : (one.data ?? '')));
-  }, [before.data, before.encoding, after.data, after.encoding]);
+interface Change {
+  readonly before: Data;
+  readonly after: Data;
+}
+
+/** Compares JSON with one value per line, so that its layout does not count. */
+export function DataDiff({ before, after }: Change) {
+  const isBinary = before.encoding === 'base64' || after.encoding === 'base64';
+  const [old, now] = useMemo(
+    () =>
+      [before, after].map((one) =>
+        isBinary ? hexLines(bytesOf(one)) : guessFormat(one) === 'json' ? formatJson(one.data!) : (one.data ?? ''),
+      ),
+    [before.data, before.encoding, after.data, after.encoding],
+  );
   if (old === now) return <p class="muted">{old === '' || before.data === after.data ? t.sameData : t.sameJson}</p>;
-  return <TextDiff before={old} after={now} />;
+  return isBinary ? (
+    <BinaryDiff before={before} after={after} hex={[old, now]} />
+  ) : (
+    <TextDiff before={old} after={now} />
+  );
+}
+
+/** Compares in hex, until the user chooses a charset. */
+function BinaryDiff({ before, after, hex }: Change & { readonly hex: readonly string[] }) {
+  const [chosen, choose] = useState('Hex');
+  const readings = useMemo(() => {
+    const found = new Map([['Hex', hex]]);
+    for (const charset of charsets) {
+      const [old, now] = [before, after].map((one) => labeledText(one, charset));
+      if (old !== undefined && now !== undefined && old !== now) found.set(charsetNames[charset], [old, now]);
+    }
+    return found;
+  }, [...hex]);
+  const [old, now] = readings.get(chosen) ?? hex;
+  return (
+    <div>
+      {readings.size > 1 && (
+        <select aria-label={t.format} value={chosen} onChange={(event) => choose(event.currentTarget.value)}>
+          {Array.from(readings.keys(), (name) => (
+            <option>{name}</option>
+          ))}
+        </select>
+      )}
+      <TextDiff before={old} after={now} />
+    </div>
+  );
 }
 
 /** One side of a change. Of a long text, it shows the parts that differ from the other side. */

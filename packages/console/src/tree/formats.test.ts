@@ -1,7 +1,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compactJson, formatJson, guessFormat, bytesOf } from './formats.ts';
+import { compactJson, formatJson, formatsOf, guessFormat, bytesOf } from './formats.ts';
 import { gunzip, gzip, unpackedMax } from './gzip.ts';
 
 it('lays out JSON as JSON.stringify does, but keeps large numbers and repeated keys', async () => {
@@ -25,6 +25,8 @@ it('guesses the format', () => {
     guessFormat({ data, encoding: 'utf8' }),
   );
   expect(texts).toEqual(['json', 'text', 'properties', 'text', 'hex']);
+  const gbk = { data: Buffer.from('d6d0cec4', 'hex').toString('base64'), encoding: 'base64' } as const;
+  expect([guessFormat(gbk), formatsOf(gbk)]).toEqual(['hex', ['gbk', 'latin1', 'text', 'hex']]);
   expect(guessFormat({ data: gzipSync('x').toString('base64'), encoding: 'base64' })).toBe('gzip');
 });
 

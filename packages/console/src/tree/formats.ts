@@ -39,10 +39,10 @@ export type Value = Pick<Node, 'data' | 'encoding'> & { readonly path?: string }
 /** Characters from which a text format is guessed. */
 const sampleLength = 4096;
 
-/** Guesses the display format of a node's data, from its content and from an extension in its name. */
+/** Guesses the display format of a node's data, from its content and its name's extension. The user chooses a charset. */
 export function guessFormat({ data, encoding, path = '' }: Value): Format {
   const text = data ?? '';
-  if (encoding === 'base64') return text.startsWith('H4sI') ? 'gzip' : looksLikeGbk(fromBase64(text)) ? 'gbk' : 'hex';
+  if (encoding === 'base64') return text.startsWith('H4sI') ? 'gzip' : 'hex';
   if (text.includes('\0')) return 'hex';
   if (/^\s*[[{]/.test(text) && isJson(text)) return 'json';
   const extension = /\.(ya?ml|xml|properties)$/.exec(path)?.[1];
@@ -52,10 +52,6 @@ export function guessFormat({ data, encoding, path = '' }: Value): Format {
   if (lines.length > 1 && lines.every((line) => /^[\p{L}\d_.[\]-]+\s*=/u.test(line))) return 'properties';
   return lines.length > 1 && isYaml(text) ? 'yaml' : 'text';
 }
-
-/** An accent before a letter in Latin-1 is valid GBK too, but both bytes of a common Chinese character are high. */
-const looksLikeGbk = (bytes: Uint8Array): boolean =>
-  textIn('gbk', bytes) !== undefined && bytes.some((byte, at) => byte > 0xa0 && bytes[at + 1] > 0xa0);
 
 /** True if every unindented line starts an entry of a map or a list, or a document. */
 function isYaml(text: string): boolean {
@@ -68,7 +64,7 @@ function isYaml(text: string): boolean {
 export function formatsOf(node: Value): Format[] {
   const guess = guessFormat(node);
   if (guess === 'text') return ['text', 'yaml', 'xml', 'properties', 'hex'];
-  if (guess !== 'hex' && guess !== 'gbk') return [guess, 'text', 'hex'];
+  if (guess !== 'hex') return [guess, 'text', 'hex'];
   return [...charsets.filter((charset) => textIn(charset, bytesOf(node)) !== undefined), 'text', 'hex'];
 }
 

@@ -25,7 +25,7 @@ export const shortName = (name: string): string => decodedName(name).replace(/^(
 export const nameContains = (name: string, text: string): boolean =>
   name.includes(text) || (name.includes('%') && (decodedName(name).includes(text) || shortName(name).includes(text)));
 
-/** The charsets that are tried for data that is not UTF-8. */
+/** The charsets in which the console offers to show data that is not UTF-8. */
 export const charsets = ['gbk', 'latin1'] as const;
 export type Charset = (typeof charsets)[number];
 
