@@ -12,11 +12,12 @@ const packages = {
   sim: ['core', 'protocol'],
   api: ['protocol'],
   kerberos: [],
-  platform: [],
-  config: ['platform', 'core', 'protocol'],
-  security: ['config', 'platform', 'core', 'kerberos', 'protocol'],
+  text: [],
+  platform: ['text'],
+  config: ['platform', 'core', 'protocol', 'text'],
+  security: ['config', 'platform', 'core', 'kerberos', 'protocol', 'text'],
   authority: ['security'],
-  storage: ['config', 'platform', 'core', 'protocol'],
+  storage: ['config', 'platform', 'core', 'protocol', 'text'],
   history: ['storage', 'platform', 'core', 'protocol'],
   'admin-client': ['platform', 'protocol'],
   member: [
@@ -30,6 +31,7 @@ const packages = {
     'core',
     'kerberos',
     'protocol',
+    'text',
   ],
   doctor: [
     'admin-client',
@@ -42,6 +44,7 @@ const packages = {
     'core',
     'kerberos',
     'protocol',
+    'text',
   ],
   admin: [
     'doctor',
@@ -61,8 +64,8 @@ const packages = {
   recipes: ['client'],
   testing: ['server', 'member', 'authority', 'security', 'config', 'sim', 'client', 'core', 'protocol'],
   shell: ['client', 'protocol'],
-  cli: ['shell', 'kerberos', 'protocol', 'core', 'sim', 'api', 'client', 'recipes', 'testing', ...serverSide],
-  console: ['api', 'shell', 'recipes', 'client', 'sim', 'core', 'protocol'],
+  cli: ['shell', 'kerberos', 'protocol', 'core', 'sim', 'api', 'client', 'recipes', 'testing', 'text', ...serverSide],
+  console: ['api', 'shell', 'text', 'recipes', 'client', 'sim', 'core', 'protocol'],
   site: ['testing', 'recipes', 'client', 'core', 'protocol'],
 };
 

@@ -31,6 +31,7 @@ COPY packages/sim/package.json packages/sim/
 COPY packages/site/package.json packages/site/
 COPY packages/storage/package.json packages/storage/
 COPY packages/testing/package.json packages/testing/
+COPY packages/text/package.json packages/text/
 RUN npm ci --no-audit --no-fund --ignore-scripts
 COPY . .
 RUN node tools/build-console.mjs && node tools/executable.mjs && sh deploy/image-root.sh dist/corral /image

@@ -14,7 +14,7 @@ const bundles = [
 ];
 const inputs = [
   'package-lock.json',
-  ...['console', 'shell', 'recipes', 'client', 'sim', 'core', 'protocol'].map((name) => `packages/${name}`),
+  ...['console', 'shell', 'text', 'recipes', 'client', 'sim', 'core', 'protocol'].map((name) => `packages/${name}`),
 ];
 
 /** The newest mtime of a file or directory tree; 0 if it is missing. @param {string} path @returns {number} */

@@ -1,4 +1,4 @@
-// Text that users supply goes through the decoder in packages/platform/src/text.ts. Node's own would garble it silently.
+// Text that users supply goes through the decoder in packages/text. Node's own would garble it silently.
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';

@@ -1,10 +1,19 @@
 // Bundles the compiled modules of a package, because Node takes longer to resolve and load a module than to run it.
-// Libraries stay external, so that users get their fixes. The code is not minified, so stack traces need no source maps.
+// Most libraries stay external, so that users get their fixes. The code is not minified, so stack traces need no source maps.
 
 import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { rolldown } from 'rolldown';
-import { fileOf, hasCommonJs, inWorkspace, isInside, packageOf, root, workspaceManifest } from './packages.mjs';
+import {
+  fileOf,
+  hasCommonJs,
+  inWorkspace,
+  inlinedLibraries,
+  isInside,
+  packageOf,
+  root,
+  workspaceManifest,
+} from './packages.mjs';
 
 const consoleFiles = inWorkspace('console', 'dist', 'ui');
 const worker = inWorkspace('member', 'dist', 'threads', 'worker.js');
@@ -104,6 +113,18 @@ const eitherFormat = (name) => `try {
 }
 `;
 
+/** The license of each library among these modules, as comments. @param {string[]} moduleIds */
+function licensesOf(moduleIds) {
+  return inlinedLibraries
+    .map((name) => ({ name, dir: join(root, 'node_modules', name, sep) }))
+    .filter(({ dir }) => moduleIds.some((id) => id.startsWith(dir)))
+    .map(({ name, dir }) => {
+      const file = readdirSync(dir).find((one) => /^license/i.test(one)) ?? 'LICENSE';
+      return `/*! ${name}\n${readFileSync(join(dir, file), 'utf8')}*/`;
+    })
+    .join('\n');
+}
+
 /**
  * @typedef {object} Target
  * @property {string} dir
@@ -120,6 +141,7 @@ async function writeChunks(input, { dir, format, sharesClient, bundled, transfor
     // For Node, the bundler translates `import.meta.url` to CommonJS.
     platform: format === 'cjs' ? 'node' : 'neutral',
     tsconfig: false,
+    resolve: { mainFields: ['module', 'main'] },
     external: (specifier) =>
       specifier !== 'node:sea' && !(bundled?.[packageOf(specifier)] ?? isInside({ sharesClient }, specifier)),
     checks: { bundlerTimings: false, ineffectiveChunkOptimization: false },
@@ -135,6 +157,7 @@ async function writeChunks(input, { dir, format, sharesClient, bundled, transfor
   const { output } = await build.write({
     dir,
     comments: { jsdoc: false },
+    banner: ({ moduleIds }) => licensesOf(moduleIds),
     intro: disposeSymbols,
     ...(format === 'cjs' && commonJsOutput),
   });

@@ -41,6 +41,9 @@ export const fileOf = (entry) => (entry === '.' ? 'index' : entry.slice(2));
 /** `@scope/name` of `@scope/name/entry`. @param {string} specifier */
 export const packageOf = (specifier) => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 
+/** Small libraries that are bundled like our own code. Jest cannot require an ES module, and each file delays every start. */
+export const inlinedLibraries = ['@exodus/bytes', 'fastest-levenshtein'];
+
 /**
  * Whether an import is bundled.
  * @param {{ sharesClient?: boolean | undefined }} row
@@ -49,10 +52,11 @@ export const packageOf = (specifier) => specifier.split('/', specifier.startsWit
 export const isInside = ({ sharesClient }, specifier) =>
   specifier.startsWith('.') ||
   isAbsolute(specifier) ||
+  inlinedLibraries.includes(packageOf(specifier)) ||
   (specifier.startsWith('@corral/') && !(sharesClient && packageOf(specifier) === '@corral/client'));
 
 /**
- * The libraries that these workspaces need, with their ranges.
+ * The libraries that a bundle of these workspaces needs, with their ranges.
  * @param {Iterable<string>} workspaces
  * @param {'dependencies' | 'optionalDependencies'} field
  */
@@ -61,7 +65,7 @@ export function librariesOf(workspaces, field = 'dependencies') {
   const libraries = new Map();
   for (const workspace of workspaces)
     for (const [name, range] of Object.entries(workspaceManifest(workspace)[field] ?? {})) {
-      if (name.startsWith('@corral/')) continue;
+      if (name.startsWith('@corral/') || inlinedLibraries.includes(name)) continue;
       if ((libraries.get(name) ?? range) !== range)
         throw new Error(`the workspaces ask for ${name} as ${libraries.get(name)} and as ${range}: choose one range`);
       libraries.set(name, range);

@@ -1,6 +1,6 @@
 // A configuration being loaded: the values so far, their sources, and the errors and warnings to report.
 
-import { escapeForLog } from '@corral/platform';
+import { escapeControls } from '@corral/text';
 import type { SettingName, SettingValues } from './settings.ts';
 
 export interface IgnoredSetting {
@@ -24,5 +24,5 @@ export interface Draft {
 /** Truncates and escapes a value for a message. */
 export function quote(value: string): string {
   const short = value.length > 80 ? `${value.slice(0, 80)}…` : value;
-  return escapeForLog(short);
+  return escapeControls(short);
 }

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve, sep } from 'node:path';
 import { newestLogFile, rosterFile } from '@corral/core';
-import { unicodeEscapes } from '@corral/platform';
+import { unicodeEscapes } from '@corral/text';
 import type { Draft } from './draft.ts';
 import { meaningOf } from './names.ts';
 import { PropertySyntaxError, parseJavaProperties } from './properties.ts';

@@ -4,8 +4,9 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { EncodingError, decodeText, explainFileError } from '@corral/platform';
+import { explainFileError } from '@corral/platform';
 import type { HostPort, Member } from '@corral/protocol';
+import { EncodingError, decodeText } from '@corral/text';
 import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
 import type { Draft, IgnoredSetting, Values } from './draft.ts';

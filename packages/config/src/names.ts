@@ -1,6 +1,6 @@
 // Maps a configuration entry to its row in the settings table, or explains why it has none.
 
-import { editDistance } from '@corral/platform';
+import { editDistance } from '@corral/text';
 import { ignoredKeys } from './settings-ignored.ts';
 import { metricsTlsSettings } from './settings-metrics-tls.ts';
 import { auditSettings, kerberosSettings, saslSettings, tlsSettings } from './settings-security.ts';

@@ -1,8 +1,8 @@
 // The syntax of zoo.cfg: Java properties. Converts text to entries with line numbers, in the order of the file. load.ts
 // knows the meaning of the keys.
 
-import { splitLines } from '@corral/platform';
 import { trim } from '@corral/protocol';
+import { splitLines } from '@corral/text';
 import { readingsOf } from './raw-entry.ts';
 import type { Readings } from './raw-entry.ts';
 

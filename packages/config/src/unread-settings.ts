@@ -4,7 +4,7 @@
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { newestLogFile, rosterFile } from '@corral/core';
-import { propertyValue, shellQuote } from '@corral/platform';
+import { propertyValue, shellQuote } from '@corral/text';
 import type { Draft } from './draft.ts';
 import { javaSpelling, overlookedByApache, reasonForDefault } from './java-values.ts';
 import { bareKey, meaningOf } from './names.ts';

@@ -1,9 +1,7 @@
-// What the other packages need from Node and the system: the differences of Linux, macOS and Windows, text, timers,
-// the log.
+// What the other packages need from Node and the system: the differences of Linux, macOS and Windows, timers, the log.
 
 export { blockListOf, contains, isAddressOrSubnet, isLocalCaller, isLoopback, isLoopbackAddress } from './addresses.ts';
 export type { AllowedPeers } from './addresses.ts';
-export { escapeForLog } from './escape.ts';
 export { explainFileError } from './file-errors.ts';
 export { freeMemory } from './free-memory.ts';
 export { Logger } from './logger.ts';
@@ -30,20 +28,6 @@ export type { SocketDir } from './os/sockets.ts';
 export { errorCode, isWindows } from './os/system.ts';
 export { asUser, canActAs, checkWritable } from './os/users.ts';
 export type { User } from './os/users.ts';
-export {
-  EncodingError,
-  decodeText,
-  editDistance,
-  escapeControls,
-  isGarbled,
-  notUtf8,
-  propertyValue,
-  shellQuote,
-  splitLines,
-  toUtf8,
-  unicodeEscapes,
-} from './text.ts';
-export type { InvalidText } from './text.ts';
 export { TimeShare, sliceMs, timeShare } from './time-share.ts';
 export { timerMs, within } from './timers.ts';
 export { Turns, waitIn } from './turns.ts';

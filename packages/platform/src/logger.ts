@@ -2,8 +2,8 @@
 // process exits before that, `flush` writes them.
 
 import type { Writable } from 'node:stream';
+import { escapeControls, escapeControlsInLines } from '@corral/text';
 import type { Logger as PinoLogger } from 'pino';
-import { escapeForLog, escapeLinesForLog } from './escape.ts';
 
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 
@@ -126,7 +126,7 @@ export class Logger {
     this.#dropped = 0;
     // pino-pretty does not escape control characters that clients send, unlike the JSON format.
     if (this.#options.format === 'json') this.#pino?.[line.level](line.fields, line.message);
-    else this.#pino?.[line.level](printable(line.fields), escapeForLog(line.message));
+    else this.#pino?.[line.level](printable(line.fields), escapeControls(line.message));
   }
 }
 
@@ -143,8 +143,8 @@ function printable(fields: LogFields): LogFields {
 }
 
 function printableValue(value: unknown): unknown {
-  if (typeof value === 'string') return escapeForLog(value);
+  if (typeof value === 'string') return escapeControls(value);
   if (!(value instanceof Error)) return value;
   const { name, message, stack = '' } = value;
-  return { type: name, message: escapeForLog(message), stack: escapeLinesForLog(stack) };
+  return { type: name, message: escapeControls(message), stack: escapeControlsInLines(stack) };
 }

@@ -5,8 +5,8 @@ import { loadConfig } from '@corral/config';
 import { parseEnsembleConfig } from '@corral/protocol';
 import { loadClientUsers, ownCredentials, readUsersFile, usersFileLine } from '@corral/security';
 import { DynamicConfig } from '@corral/storage';
+import { decodeText } from '@corral/text';
 import { afterAll, describe, expect, it } from 'vitest';
-import { decodeText } from './text.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'corral-text-'));
 afterAll(() => rmSync(root, { recursive: true }));

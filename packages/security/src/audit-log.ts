@@ -7,10 +7,11 @@ import { isZooKeepersAuditFile } from '@corral/config';
 import type { Config } from '@corral/config';
 import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
-import { escapeForLog, newFileModeSync } from '@corral/platform';
+import { newFileModeSync } from '@corral/platform';
 import type { Logger } from '@corral/platform';
 import { errorName, formatSessionId, formatZxid, permText } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
+import { escapeControls } from '@corral/text';
 import { localClock } from './local-time.ts';
 import { unusable } from './watched-files.ts';
 
@@ -120,7 +121,7 @@ const formats = {
     if (operation === 'multiOperation') fields.znode = undefined;
     const pairs = Object.entries(fields)
       .filter(([, value]) => value !== undefined)
-      .map(([name, value]) => `${name}=${escapeForLog(String(value))}`);
+      .map(([name, value]) => `${name}=${escapeControls(String(value))}`);
     return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} ${source}: ${pairs.join('\t')}`;
   },
 };

@@ -3,7 +3,7 @@
 import { expand } from '@corral/config';
 import type { Config } from '@corral/config';
 import type { Credentials } from '@corral/kerberos';
-import { isGarbled, notUtf8 } from '@corral/platform';
+import { isGarbled, notUtf8 } from '@corral/text';
 import { parseJaas } from './jaas.ts';
 import type { LoginModule } from './jaas.ts';
 import { readSecurityText, unusable } from './watched-files.ts';

@@ -1,7 +1,7 @@
 // Java's login configuration: `Section { module flag name="value" ...; ... };`. Errors name line and column, never the
 // text, which may be a password.
 
-import { splitLines } from '@corral/platform';
+import { splitLines } from '@corral/text';
 import { unusable } from './watched-files.ts';
 
 export interface LoginModule {

@@ -4,9 +4,9 @@
 import { X509Certificate, createDecipheriv, createHash, createHmac, createPrivateKey } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { createRequire } from 'node:module';
+import { splitLines } from '@corral/text';
 import type * as Jks from 'jks-js';
 import type * as Forge from 'node-forge';
-import { splitLines } from '@corral/platform';
 
 const require = createRequire(import.meta.url);
 const forge = (): typeof Forge => require('node-forge') as typeof Forge;

@@ -2,8 +2,9 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { ConfigError } from '@corral/config';
-import { EncodingError, decodeText } from '@corral/platform';
-import type { InvalidText, Logger } from '@corral/platform';
+import type { Logger } from '@corral/platform';
+import { EncodingError, decodeText } from '@corral/text';
+import type { InvalidText } from '@corral/text';
 
 /** Interval between attempts to load a rejected file. The repeated error reminds the operator. */
 const retryMs = 60_000;

@@ -5,9 +5,9 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { nextFileOf } from '@corral/config';
-import { propertyValue, splitLines, toUtf8 } from '@corral/platform';
 import { formatEnsembleConfig, zxidHex } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
+import { propertyValue, splitLines, toUtf8 } from '@corral/text';
 import { NodeFiles, errorCode, temporaryName } from './node-files.ts';
 
 /** Keys that move from the static file to the dynamic one. */

@@ -7,9 +7,10 @@ import { memberConfigFile } from '@corral/config';
 import type { Config, LoadedConfig } from '@corral/config';
 import { RestoredState, bootStandalone, rosterFile } from '@corral/core';
 import type { Files, RecoveryOptions, RecoveryResult, ReplicaOptions, Restored } from '@corral/core';
-import { protectSecret, shellQuote } from '@corral/platform';
+import { protectSecret } from '@corral/platform';
 import type { Logger } from '@corral/platform';
 import { encodeText, formatZxid } from '@corral/protocol';
+import { shellQuote } from '@corral/text';
 import { NodeFiles } from './node-files.ts';
 import { recordTakeover } from './takeover.ts';
 

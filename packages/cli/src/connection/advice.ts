@@ -1,6 +1,6 @@
 // Makes a suggested command reach the same servers with the same identity. It never contains a password.
 
-import { shellQuote } from '../lib/shell-quote.ts';
+import { shellQuote } from '@corral/text';
 import type { Target } from './target.ts';
 
 const urlLogin = /(?<=:\/\/)[^/]*@/;

@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import { editDistance } from '@corral/platform';
 import { isRecord, parseJson } from '@corral/protocol';
+import { editDistance } from '@corral/text';
 import { makeDirectories, writePrivately } from '../lib/atomic-file.ts';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';

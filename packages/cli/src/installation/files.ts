@@ -4,7 +4,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { reviewLines } from '@corral/doctor';
 import type { ReviewedSetting } from '@corral/doctor';
-import type { InvalidText } from '@corral/platform';
+import type { InvalidText } from '@corral/text';
 import type { Env } from '../lib/context.ts';
 import { UsageError, fileProblem } from '../lib/exit-codes.ts';
 import { decodeFile } from '../lib/user-input.ts';

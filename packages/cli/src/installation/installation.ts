@@ -1,7 +1,7 @@
 // The settings that a ZooKeeper installation passes to Java, for zkServer, zkCli, doctor and init --from.
 
 import type { JavaOption, JavaOptions } from '@corral/config';
-import { isGarbled, notUtf8 } from '@corral/platform';
+import { isGarbled, notUtf8 } from '@corral/text';
 import type { Env } from '../lib/context.ts';
 import type { ShellState } from './bash.ts';
 import { codeOf, textOf, locate } from './files.ts';

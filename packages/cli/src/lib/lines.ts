@@ -1,7 +1,7 @@
 // Streams the lines of stdin, without line endings.
 
 import { isUtf8 } from 'node:buffer';
-import { notUtf8, splitLines } from '@corral/platform';
+import { notUtf8, splitLines } from '@corral/text';
 import { UsageError } from './exit-codes.ts';
 import { decodeFile } from './user-input.ts';
 

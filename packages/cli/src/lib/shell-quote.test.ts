@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
+import { shellQuote } from '@corral/text';
 import { expect, it } from 'vitest';
-import { shellQuote } from './shell-quote.ts';
 import { oneLine, sanitize } from './terminal.ts';
 
 it.skipIf(process.platform === 'win32')('a shell reads back every quoted word, as a terminal shows it', () => {

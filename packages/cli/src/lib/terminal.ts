@@ -3,7 +3,7 @@
 // stdout is a terminal.
 
 import { randomUUID } from 'node:crypto';
-import { unicodeEscapes as escaped } from '@corral/platform';
+import { unicodeEscapes as escaped } from '@corral/text';
 import type { Context } from './context.ts';
 
 /**

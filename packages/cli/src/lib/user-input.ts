@@ -1,7 +1,7 @@
 // Strict readers for files that users write. Ambiguous input is refused.
 
-import { EncodingError, decodeText, isGarbled, splitLines } from '@corral/platform';
-import type { InvalidText } from '@corral/platform';
+import { EncodingError, decodeText, isGarbled, splitLines } from '@corral/text';
+import type { InvalidText } from '@corral/text';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { oneLine } from './terminal.ts';

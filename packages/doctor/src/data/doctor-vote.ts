@@ -14,9 +14,9 @@ import {
   votersOf,
 } from '@corral/core';
 import type { Files, Restored } from '@corral/core';
-import { shellQuote } from '@corral/platform';
 import { formatZxid, zxidZero } from '@corral/protocol';
 import { NodeFiles, PlannedFiles } from '@corral/storage';
+import { shellQuote } from '@corral/text';
 import { directoriesOf } from './doctor.ts';
 import type { DataDirectories, Finding } from './doctor.ts';
 

@@ -1,8 +1,8 @@
 // The output of the four-letter words. Functions yield lines, so that a long response is never held in memory.
 
 import { join } from 'node:path';
-import { escapeControls } from '@corral/platform';
 import { formatEnsembleConfig, formatSessionId, formatZxid, zxidHex } from '@corral/protocol';
+import { escapeControls } from '@corral/text';
 import { environment } from '../status/environment.ts';
 import type { ConnectionStatus, ServerStatus } from '../status/server-status.ts';
 import { javaAverage, monitorLines } from '../metrics/text-format.ts';

@@ -1,8 +1,8 @@
 // Renders the metrics for mntr, /commands/monitor and the Prometheus text format. It does not use prom-client, which
 // would add about 8 MB of memory.
 
-import { escapeForLog } from '@corral/platform';
 import { trustSummary } from '@corral/security';
+import { escapeControls } from '@corral/text';
 import { gauges, roleGauges } from './table.ts';
 import type { GaugeSetName } from './table.ts';
 import * as table from './table.ts';
@@ -134,7 +134,7 @@ export function* monitorLines(source: MetricsSource, names: Names): Generator<st
     return;
   }
   for (const { name, value, average } of monitorEntries(source, names)) {
-    yield `zk_${escapeForLog(name)}\t${average ? javaAverage(value) : value}\n`;
+    yield `zk_${escapeControls(name)}\t${average ? javaAverage(value) : value}\n`;
   }
 }
 

@@ -1,8 +1,8 @@
 // Reports whether a member can vote and why it has no quorum, for the four-letter word and the admin command `vote`.
 
-import { shellQuote } from '@corral/platform';
 import { formatEnsembleConfig, formatZxid } from '@corral/protocol';
 import type { AdminAnswers } from '@corral/protocol';
+import { shellQuote } from '@corral/text';
 import type { EnsembleStatus, ServerStatus } from './server-status.ts';
 import type { RemainingHistory } from './vote-recovery.ts';
 

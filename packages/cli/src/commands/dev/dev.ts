@@ -1,5 +1,6 @@
 // corral dev: a local server or ensemble. Its data is deleted on exit unless --persist is given.
 
+import { shellQuote } from '@corral/text';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -10,7 +11,6 @@ import { parseCount } from '../../lib/values.ts';
 import { aborted, colorsFor, examples } from '../../lib/verb.ts';
 import type { Colors } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 
 interface DevFlags {
   readonly nodes: string;

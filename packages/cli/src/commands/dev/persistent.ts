@@ -3,11 +3,10 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { propertyValue } from '@corral/platform';
+import { propertyValue, shellQuote } from '@corral/text';
 import { makeDirectories, removeFile, writeAtomically } from '../../lib/atomic-file.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 import { freePortFrom, isFree, portMax } from './playground.ts';
 import type { Playground } from './playground.ts';
 import { ProcessMember } from './process-member.ts';

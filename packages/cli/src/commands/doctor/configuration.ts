@@ -5,7 +5,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { ConfigError, loadConfig } from '@corral/config';
 import type { LoadedConfig } from '@corral/config';
 import { voteNotes } from '@corral/doctor';
-import { propertyValue } from '@corral/platform';
+import { propertyValue } from '@corral/text';
 import { isImageConfig, physical, settingsIn, textOf } from '../../installation/files.ts';
 import { inspectAdvice, inspectInstallation } from '../../installation/inspect.ts';
 import type { InspectOptions, Inspected } from '../../installation/inspect.ts';

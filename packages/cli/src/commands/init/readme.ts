@@ -2,9 +2,9 @@
 
 import { count, quorumFacts, survivesWords } from '@corral/doctor';
 import { formatHostPort, zxidZero } from '@corral/protocol';
+import { shellQuote } from '@corral/text';
 import { commandIn } from './machine.ts';
 import type { Plan } from './plan.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 import { adminPort } from './tls.ts';
 
 export function readme(plan: Plan): string {

@@ -1,9 +1,9 @@
 // The results of `corral migrate plan` and `status`, as values and as text.
 
 import { counted } from '@corral/protocol';
+import { shellQuote } from '@corral/text';
 import { tableText } from '../../lib/text-table.ts';
 import type { Report } from '../../lib/output.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 import { lines } from '../../lib/verb.ts';
 import { changes, clients, differences, features, metricChanges, nameOf, unknowable, unknowns } from './findings.ts';
 import type { ClientHost } from './findings.ts';

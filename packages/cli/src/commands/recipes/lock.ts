@@ -1,3 +1,4 @@
+import { shellQuote } from '@corral/text';
 import type { Command } from 'commander';
 import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
@@ -5,7 +6,6 @@ import { listContenders, longOption, throwWithFlags } from './contenders.ts';
 import type { ListFlags } from './contenders.ts';
 import { endWith, runHeld, waitFor, whileConnected } from './run-while-held.ts';
 import { CodedError, advising } from '../../lib/exit-codes.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 

@@ -10,6 +10,7 @@ import { ConfigError, loadConfig } from '@corral/config';
 import type { Config, LoadedConfig } from '@corral/config';
 import { isAlive, requestStop } from '@corral/platform';
 import { dataDirHolder } from '@corral/storage';
+import { shellQuote } from '@corral/text';
 import { apacheOn } from '../../installation/inspect.ts';
 import { processesOf } from '../../installation/java-process.ts';
 import { reviewStartup } from '../../installation/review.ts';
@@ -19,7 +20,6 @@ import { exitCodes } from '../../lib/exit-codes.ts';
 import { version } from '../../lib/version.ts';
 import { isServer, launch, pidFileIn, readPid, removePid } from './background.ts';
 import { askSrvr, portOf } from '../../admin-client/local-server.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 
 export const verbs = ['start', 'start-foreground', 'stop', 'restart', 'status', 'print-cmd', 'version'] as const;
 export type Verb = (typeof verbs)[number];

@@ -2,14 +2,13 @@
 
 import { isUnused, planImport, runImport } from '@corral/doctor';
 import type { DataDirectories } from '@corral/doctor';
-import { propertyValue } from '@corral/platform';
 import { formatZxid } from '@corral/protocol';
+import { propertyValue, shellQuote } from '@corral/text';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { progress } from '../../lib/progress.ts';
 import { report } from '../../lib/output.ts';
-import { shellQuote } from '../../lib/shell-quote.ts';
 import { counted, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';

@@ -1,8 +1,8 @@
 // The properties of a Java client: those of the installation, then the file of -client-configuration.
 
 import type { ConnectionOptions } from 'node:tls';
-import { EncodingError, decodeText } from '@corral/platform';
 import { ShellError } from '@corral/shell';
+import { EncodingError, decodeText } from '@corral/text';
 import { binDirOf } from '../../installation/files.ts';
 import { readInstallation } from '../../installation/installation.ts';
 import type { Installation } from '../../installation/installation.ts';

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { digestMd5 } from '@corral/client';
 import type { SaslMechanism } from '@corral/client';
-import { decodeText } from '@corral/platform';
 import { trim } from '@corral/protocol';
+import { decodeText } from '@corral/text';
 import type { Installation } from '../../installation/installation.ts';
 import { propertiesOf } from '../../installation/java-options.ts';
 import type { Context, Env } from '../../lib/context.ts';

@@ -1,5 +1,4 @@
-// Decodes the text files that users supply, and quotes text for their shell. A separate entry,
-// `@corral/server/text`, so that the CLI starts without the server.
+// Decodes the text files that users supply.
 
 import { isUtf8 } from 'node:buffer';
 
@@ -43,38 +42,4 @@ export function decodeText(name: string, bytes: Uint8Array, invalid: InvalidText
   const lines = splitLines(buffer.toString('latin1')).map((line) => Buffer.from(line, 'latin1'));
   if (invalid === 'latin1') return lines.map((line) => line.toString(isUtf8(line) ? 'utf8' : 'latin1')).join('\n');
   throw new EncodingError(`${name} ${notUtf8} (line ${lines.findIndex((line) => !isUtf8(line)) + 1})`);
-}
-
-/** Characters that the CLI's output would escape, or that a terminal would not copy faithfully. */
-const unprintable = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]+/gu;
-
-/** Quotes an argument so that it is safe to paste into a shell. Every suggested command uses it. */
-export function shellQuote(text: string): string {
-  if (/^(?!=)[\w.,:/@%=+-]+$/.test(text)) return text;
-  const asBytes = (found: string): string => `'$'${Buffer.from(found).toString('hex').replaceAll(/../g, '\\x$&')}''`;
-  return `'${text.replaceAll("'", String.raw`'\''`).replaceAll(unprintable, asBytes)}'`;
-}
-
-/** Writes every character as \uXXXX. */
-export const unicodeEscapes = (text: string): string =>
-  text.replaceAll(/[^]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
-
-/** Keeps a client's text from forging a line or driving a terminal. */
-export const escapeControls = (text: string): string => text.replaceAll(unprintable, unicodeEscapes);
-
-/** Escapes a value for a properties file such as zoo.cfg, where a backslash starts an escape. */
-export const propertyValue = (text: string): string => escapeControls(text.replaceAll('\\', '\\\\'));
-
-/** Levenshtein distance. */
-export function editDistance(from: string, to: string): number {
-  let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (let row = 1; row <= from.length; row++) {
-    const current = [row];
-    for (let column = 1; column <= to.length; column++) {
-      const replaced = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1);
-      current.push(Math.min(replaced, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
-    }
-    previous = current;
-  }
-  return previous[to.length] ?? 0;
 }
