@@ -58,6 +58,7 @@ const packages = {
     'api',
     'core',
     'protocol',
+    'text',
   ],
   server: ['admin', 'doctor', 'member', 'history', 'storage', 'security', 'config', 'platform', 'core', 'protocol'],
   client: ['kerberos', 'protocol'],

@@ -45,7 +45,11 @@ const groups = [
 export default defineConfig({
   base: './',
   logLevel: 'warn',
-  resolve: { conditions: ['corral-source', ...defaultClientConditions] },
+  resolve: {
+    conditions: ['corral-source', ...defaultClientConditions],
+    // The same functions, on the browser's own decoders.
+    alias: { '@exodus/bytes/encoding-lite.js': '@exodus/bytes/encoding-browser.js' },
+  },
   worker: { format: 'es', plugins: workerPlugins, rolldownOptions: quiet },
   // Calls of h() are shorter than those of the automatic runtime, which spell out `children`.
   oxc: { jsx: { runtime: 'classic', pragma: '_h', pragmaFrag: '_Fragment' } },

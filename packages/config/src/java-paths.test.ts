@@ -25,12 +25,12 @@ function load(text: string | Buffer, ...argv: string[]): LoadedConfig {
 // tests/compat/configurations/paths.full.test.ts has Java create such directories. Other systems refuse some names.
 describe.runIf(process.platform === 'linux').each<[string, string | Buffer, string | Buffer, string]>([
   ['a no-break space', 'd\u00a0', 'dÂ\u00a0', 'd'],
-  ['a no-break space in Latin-1', latin1('d\u00a0'), 'd\u00a0', 'd'],
+  ['an escaped no-break space', 'd\\u00a0', 'd\u00a0', 'd'],
   ['an escaped blank', '\\u3000d', '\u3000d', 'd'],
   ['a control character', 'd\u001a', 'd', 'd\u001a'],
   ['a comment', 'd #数', latin1('d #').toString() + Buffer.from('数').toString('latin1'), 'd #数'],
   ['the C locale', 'dé', 'd??', 'dé'],
-  ['a Latin-1 locale', latin1('dé'), latin1('dé'), 'dé'],
+  ['a Latin-1 locale', 'd\\u00e9', latin1('dé'), 'dé'],
   ['a blank in a Latin-1 locale', 'd\u00a0', 'd\u00a0', 'd'],
   ['a GBK locale', '\\u6570/d', latin1('\u00ca\u00fd/d'), '数/d'],
 ])('a path with %s', (_, written, inJava, inCorral) => {

@@ -6,7 +6,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { explainFileError } from '@corral/platform';
 import type { HostPort, Member } from '@corral/protocol';
-import { EncodingError, decodeText } from '@corral/text';
+import { decodeCommented } from '@corral/text';
 import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
 import type { Draft, IgnoredSetting, Values } from './draft.ts';
@@ -189,11 +189,8 @@ const typoHints = ({ ignored }: Draft): string[] =>
 
 export function readTextFile(path: string): string | undefined {
   try {
-    const bytes = readFileSync(path);
-    // Skip the encoding checks for files that the server writes itself: it recovers from their corruption.
-    return /version-2[\\/]\w+$|\.dynamic\.next$/.test(path) ? bytes.toString() : decodeText(path, bytes, 'latin1');
+    return decodeCommented(readFileSync(path));
   } catch (error) {
-    if (error instanceof EncodingError) throw new ConfigError([error.message]);
     if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) {
       return undefined;
     }

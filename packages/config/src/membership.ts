@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { votersOf } from '@corral/core';
 import { EnsembleConfigError, parseMember } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
+import { isGarbled, notUtf8 } from '@corral/text';
 import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
 import { listedIn, readMembers, readNextMembers } from './members.ts';
@@ -253,6 +254,7 @@ function checkId(draft: Draft, written: string, where: string, isListed: boolean
   const idMax = extendedTypesEnabled ? serverIdMaxWithTtl : serverIdMax;
   if (id !== undefined && id <= idMax) return id;
   const reason = extendedTypesEnabled ? ', as extendedTypesEnabled=true reserves 255 for TTL nodes' : '';
-  draft.problems.push(`${where}: ${quote(written)}: expected a server id from 0 to ${idMax}${reason}`);
+  const expected = `${where}: ${quote(written)}: expected a server id from 0 to ${idMax}${reason}`;
+  draft.problems.push(isGarbled(written) ? `${where}:1: ${notUtf8}` : expected);
   return undefined;
 }

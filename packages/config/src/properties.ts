@@ -2,7 +2,7 @@
 // knows the meaning of the keys.
 
 import { trim } from '@corral/protocol';
-import { splitLines } from '@corral/text';
+import { isGarbled, notUtf8, splitLines } from '@corral/text';
 import { readingsOf } from './raw-entry.ts';
 import type { Readings } from './raw-entry.ts';
 
@@ -27,20 +27,32 @@ export class PropertySyntaxError extends Error {
 const isBlank = (char: string | undefined): boolean => char === ' ' || char === '\t' || char === '\f';
 
 /** Returns all entries, including duplicate keys. A key is also trimmed of Unicode's blanks, so that none hides it. */
-export const parseProperties = (source: string): (PropertyEntry & Readings)[] =>
-  parse(source.replace(/^\uFEFF/, '')).map(({ key, value, line }) => ({ key: key.trim(), ...readingsOf(value), line }));
+export function parseProperties(source: string): (PropertyEntry & Readings)[] {
+  return logicalLines(source).map(({ text, line }) => {
+    if (isGarbled(text)) throw new PropertySyntaxError(line, notUtf8);
+    const { key, value } = parseEntry(text, line);
+    return { key: key.trim(), ...readingsOf(value), line };
+  });
+}
 
 /**
  * Reads a file as ZooKeeper does: as Latin-1, and with Java's `trim`, which removes U+0000 to U+0020. Of equal keys, the
  * last one counts. Keys that are equal only once trimmed all remain, because their hash codes decide between them.
  */
 export function parseJavaProperties(bytes: Buffer): PropertyEntry[] {
-  const byKey = new Map(parse(bytes.toString('latin1')).map((entry) => [entry.key, entry]));
+  const entries = logicalLines(bytes.toString('latin1')).map(({ text, line }) => parseEntry(text, line));
+  const byKey = new Map(entries.map((entry) => [entry.key, entry]));
   return [...byKey.values()].map(({ key, value, line }) => ({ key: trim(key), value: trim(value), line }));
 }
 
-function parse(source: string): PropertyEntry[] {
-  const entries: PropertyEntry[] = [];
+interface LogicalLine {
+  readonly text: string;
+  readonly line: number;
+}
+
+/** Joins continued lines, and leaves out blank ones and comments. */
+function logicalLines(source: string): LogicalLine[] {
+  const found: LogicalLine[] = [];
   const lines = splitLines(source);
   for (let at = 0; at < lines.length; at++) {
     const first = at;
@@ -53,9 +65,9 @@ function parse(source: string): PropertyEntry[] {
       if (at >= lines.length) break;
       logical += stripLeft(lines[at] ?? '');
     }
-    entries.push(parseEntry(logical, first + 1));
+    found.push({ text: logical, line: first + 1 });
   }
-  return entries;
+  return found;
 }
 
 function stripLeft(line: string): string {

@@ -2,9 +2,10 @@
 // and an old one lets the revoked back in. Neither may replace a good one.
 
 import type { X509Certificate } from 'node:crypto';
+import { decodeCommented } from '@corral/text';
 import { RevocationList, publicKeyOf } from './revocation-list.ts';
 import { pemBlocks } from './store-formats.ts';
-import { NotYetValid, readSecurityFile, readSecurityText, unusable } from './watched-files.ts';
+import { NotYetValid, readSecurityFile, unusable } from './watched-files.ts';
 import { subjectOf } from './x509.ts';
 
 /** A list, and what this server knows about its CA. */
@@ -31,7 +32,7 @@ const isUsable = ({ list, flaw }: Crl, now: number): boolean =>
 /** Throws ConfigError. */
 export function parseCrls(file: string): RevocationList[] {
   const bytes = readSecurityFile(file);
-  const blocks = pemBlocks(readSecurityText(file, 'mark', bytes), 'X509 CRL').map((block) =>
+  const blocks = pemBlocks(decodeCommented(bytes), 'X509 CRL').map((block) =>
     Buffer.from(block.split('-----')[2], 'base64'),
   );
   try {

@@ -3,7 +3,6 @@
 import { expand } from '@corral/config';
 import type { Config } from '@corral/config';
 import type { Credentials } from '@corral/kerberos';
-import { isGarbled, notUtf8 } from '@corral/text';
 import { parseJaas } from './jaas.ts';
 import type { LoginModule } from './jaas.ts';
 import { readSecurityText, unusable } from './watched-files.ts';
@@ -28,7 +27,7 @@ export function readSection(
 ): Section | undefined {
   const { jaasFile: file } = source;
   if (file === undefined) return undefined;
-  const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
+  const modules = parseJaas(file, readSecurityText(file)).get(section);
   if (modules === undefined) return undefined;
   // Accept PlainLoginModule too: Kafka setups use it, and ZooKeeper reads its options like DigestLoginModule's.
   const other = modules.find(({ name }) => name !== kerberosModule && !/\.(Digest|Plain)LoginModule$/.test(name));
@@ -86,8 +85,6 @@ function optionsOf(
   wanted: RegExp,
 ): ReadonlyMap<string, string> {
   const entries = modules.flatMap(({ options }) => [...options]).filter(([option]) => wanted.test(option));
-  const garbled = entries.find((entry) => entry.some(isGarbled));
-  if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
   const expanded = entries.map(([option, value]) => {
     const text = expand(value, jaasProperties);
     // Reject an unresolved `${...}`, which would otherwise become an easily guessed password.

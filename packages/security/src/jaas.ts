@@ -1,7 +1,7 @@
 // Java's login configuration: `Section { module flag name="value" ...; ... };`. Errors name line and column, never the
 // text, which may be a password.
 
-import { splitLines } from '@corral/text';
+import { isGarbled, notUtf8, splitLines } from '@corral/text';
 import { unusable } from './watched-files.ts';
 
 export interface LoginModule {
@@ -29,7 +29,9 @@ class Tokens {
   /** Consumes and returns the next token, if it matches. */
   take(pattern: RegExp): string | undefined {
     while (this.#match(blank) !== undefined);
-    return this.#match(pattern);
+    const [start, token] = [this.#at, this.#match(pattern)];
+    if (token !== undefined && isGarbled(token)) this.fail(notUtf8, start);
+    return token;
   }
 
   expect(pattern: RegExp, what: string): string {
@@ -46,9 +48,10 @@ class Tokens {
       );
   }
 
-  fail(problem: string): never {
-    const lines = splitLines(this.#text.slice(0, this.#at));
-    throw unusable(`${this.#file}:${lines.length}:${lines.at(-1)!.length + 1}`, problem);
+  fail(problem: string, at = this.#at): never {
+    const lines = splitLines(this.#text.slice(0, at));
+    const isEncoding = isGarbled(splitLines(this.#text)[lines.length - 1]);
+    throw unusable(`${this.#file}:${lines.length}:${lines.at(-1)!.length + 1}`, isEncoding ? notUtf8 : problem);
   }
 
   #match(pattern: RegExp): string | undefined {

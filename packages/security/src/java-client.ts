@@ -23,11 +23,11 @@ import { clientOptionsOf } from './tls-context.ts';
 const secureKey = 'zookeeper.client.secure';
 
 /**
- * TLS options from a properties file; undefined if it does not enable TLS. Throws ConfigError if it is invalid or
- * ambiguous.
+ * TLS options from a properties file, which overrides the `system` properties; undefined if they do not enable TLS.
+ * Throws ConfigError if they are invalid or ambiguous.
  */
-export function javaClientTls(text: string): ConnectionOptions | undefined {
-  const properties = propertiesOf(text);
+export function javaClientTls(text: string, system = ''): ConnectionOptions | undefined {
+  const properties = new Map([...propertiesOf(system), ...propertiesOf(text)]);
   if (!isSecure(properties)) return undefined;
   const entries = [...properties]
     .filter(isTlsProperty)
@@ -124,7 +124,6 @@ const serviceOf = (properties: Properties): Pick<JavaKerberosLogin, 'servicePrin
 });
 
 function propertiesOf(text: string): ReadonlyMap<string, string> {
-  if (text.includes('\0')) throw new ConfigError(['expected a properties file in UTF-8']);
   try {
     return new Map(parseProperties(text).map(({ key, exact }) => [key, exact]));
   } catch (error) {

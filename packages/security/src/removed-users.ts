@@ -23,7 +23,7 @@ function stampOf(file: string): { readonly ino: number; readonly mtimeMs: number
 
 function isBlank(file: string): boolean {
   try {
-    return readSecurityText(file, 'mark').trim() === '';
+    return readSecurityText(file).trim() === '';
   } catch {
     return true;
   }

@@ -1,9 +1,10 @@
 // Opens key stores and trust stores, and chooses a key and its chain.
 
 import type { KeyObject, X509Certificate } from 'node:crypto';
+import { decodeCommented } from '@corral/text';
 import { PasswordError, readJks, readPem, readPkcs12 } from './store-formats.ts';
 import type { Store } from './store-formats.ts';
-import { readSecurityFile, readSecurityText, unusable } from './watched-files.ts';
+import { readSecurityFile, unusable } from './watched-files.ts';
 
 export interface StoreFile {
   readonly file: string;
@@ -75,7 +76,7 @@ function open(store: StoreFile): Store {
   const { file, type = 'auto', password = '' } = store;
   if (type === 'BCFKS' || (type === 'auto' && /\.bcfks$/i.test(file))) throw unusable(file, conversion);
   const bytes = readSecurityFile(file);
-  const text = readSecurityText(file, 'mark', bytes);
+  const text = decodeCommented(bytes);
   const found = typeOf(bytes, text);
   if (found === undefined) throw unusable(file, 'is neither PEM, PKCS12 nor JKS');
   // Java reads JKS and PKCS12 under either name, and keytool writes PKCS12 into files named *.jks.

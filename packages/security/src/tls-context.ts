@@ -6,6 +6,7 @@ import { createSecureContext, getCiphers } from 'node:tls';
 import type { ConnectionOptions, SecureContext, SecureContextOptions } from 'node:tls';
 import { ConfigError, tlsSettingsOf } from '@corral/config';
 import type { Config, TlsSettings } from '@corral/config';
+import { EncodingError, decodeFile } from '@corral/text';
 import type { Chain } from './chains.ts';
 import { checkReplacement, lockoutOf, readCrls } from './crl-file.ts';
 import type { Authorities, Crl } from './crl-file.ts';
@@ -13,7 +14,7 @@ import { chooseKey } from './key-choice.ts';
 import type { RevocationList } from './revocation-list.ts';
 import { readKeyPairs, readTrusted } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
-import { NotYetValid, readSecurityText, unusable } from './watched-files.ts';
+import { NotYetValid, readSecurityFile, unusable } from './watched-files.ts';
 import { canDial, canServe, subjectOf } from './x509.ts';
 
 export interface Expiry {
@@ -227,10 +228,7 @@ function storeOf(settings: TlsSettings, store: (typeof storeNames)[number]): Sto
   const file = settings[store];
   const passwordFile = settings[`${store}PasswordPath`];
   if (file === undefined) return undefined;
-  const password =
-    passwordFile === undefined
-      ? settings[`${store}Password`]?.reveal()
-      : readSecurityText(passwordFile, 'refuse').replace(/\r?\n$|\r$/, '');
+  const password = passwordFile === undefined ? settings[`${store}Password`]?.reveal() : passwordIn(passwordFile);
   return { file, type: settings[`${store}Type`], password };
 }
 
@@ -321,4 +319,12 @@ export interface Tls {
   readonly verifiesHosts: boolean;
   readonly verifiesCallers: boolean;
   readonly firstByteMs: number;
+}
+
+function passwordIn(file: string): string {
+  try {
+    return decodeFile(file, readSecurityFile(file)).replace(/\r?\n$|\r$/, '');
+  } catch (error) {
+    throw error instanceof EncodingError ? new ConfigError([error.message]) : error;
+  }
 }

@@ -103,7 +103,7 @@ function usersIn({ passwords }: Section, service: SaslService): Users {
 /** Lines of `user:realm:secret`, as htdigest writes them. Throws ConfigError. */
 export function readUsersFile(file: string): Users {
   const users = new Map<string, Uint8Array>();
-  for (const [index, line] of splitLines(readSecurityText(file, 'mark')).entries()) {
+  for (const [index, line] of splitLines(readSecurityText(file)).entries()) {
     if (/^(#|$)/.test(trim(line))) continue;
     const [, name, lineRealm, secret] = /^([^:]+):([^:]+):([\da-f]{32})$/i.exec(trim(line)) ?? [];
     const where = `${file}:${index + 1}`;

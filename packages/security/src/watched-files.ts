@@ -3,8 +3,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { ConfigError } from '@corral/config';
 import type { Logger } from '@corral/platform';
-import { EncodingError, decodeText } from '@corral/text';
-import type { InvalidText } from '@corral/text';
+import { decodeCommented } from '@corral/text';
 
 /** Interval between attempts to load a rejected file. The repeated error reminds the operator. */
 const retryMs = 60_000;
@@ -38,14 +37,8 @@ export function readSecurityFile(file: string): Buffer {
   throw unusable(file, 'expected a regular file of at most 64 MiB');
 }
 
-/** Reads and decodes a text file with secrets. Throws ConfigError if it cannot be read or decoded. */
-export function readSecurityText(file: string, invalid: InvalidText, bytes = readSecurityFile(file)): string {
-  try {
-    return decodeText(file, bytes, invalid);
-  } catch (error) {
-    throw error instanceof EncodingError ? new ConfigError([error.message]) : error;
-  }
-}
+/** Reads a text file with secrets, whose parser must refuse what `isGarbled`. Throws ConfigError if it is unreadable. */
+export const readSecurityText = (file: string): string => decodeCommented(readSecurityFile(file));
 
 /** The content with those of the changed files that are valid without the others; undefined if there are none. */
 type Salvage<T> = (previous: T) => T | undefined;

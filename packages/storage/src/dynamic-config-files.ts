@@ -7,7 +7,7 @@ import * as path from 'node:path';
 import { nextFileOf } from '@corral/config';
 import { formatEnsembleConfig, zxidHex } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
-import { propertyValue, splitLines, toUtf8 } from '@corral/text';
+import { editableBytes, propertyValue, splitLines } from '@corral/text';
 import { NodeFiles, errorCode, temporaryName } from './node-files.ts';
 
 /** Keys that move from the static file to the dynamic one. */
@@ -93,8 +93,8 @@ export class DynamicConfig {
   /** Removes only the keys that moved to the dynamic file; all other lines are preserved. */
   #rewriteStatic(dynamicFile: string, config: EnsembleConfig): void {
     const original = this.#read(this.#staticFile) ?? Buffer.alloc(0);
-    // Decode zoo.cfg as Latin-1 (one character per byte), so that lines in any 8-bit encoding survive the rewrite.
-    const before = toUtf8(this.#staticFile, original).toString('latin1');
+    // Latin-1 has one character per byte.
+    const before = Buffer.from(editableBytes(original)).toString('latin1');
     const { client, secureClient } = config.members.get(this.#sid) ?? {};
     const listed = [
       ...(client === undefined ? [] : ['clientPort', 'clientPortAddress']),

@@ -1,45 +1,93 @@
-// Decodes the text files that users supply.
+// Decodes every text file and request body that a user supplies: as UTF-8, or as what a byte order mark names.
 
-import { isUtf8 } from 'node:buffer';
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
-/**
- * How to treat a line that is not UTF-8. `latin1` is the encoding of Java properties. `mark` yields U+FFFD, for formats
- * that allow any bytes in comments: their parser must refuse a value that `isGarbled`.
- */
-export type InvalidText = 'refuse' | 'latin1' | 'mark';
+export { getBOMEncoding };
 
-export class EncodingError extends Error {}
+export const notUtf8 = 'not UTF-8 text; save the file as UTF-8';
 
-export const notUtf8 = 'is not valid UTF-8 text: save it as UTF-8';
+/** Never quotes the text, which may hold a password. */
+export class EncodingError extends Error {
+  readonly line: number;
 
-export const isGarbled = (text: string): boolean => text.includes('\uFFFD');
-
-export const splitLines = (text: string): string[] => text.split(/\r\n|\n|\r/);
-
-/** Converts UTF-16 with a byte order mark, and removes the mark. Other bytes stay. Throws EncodingError. */
-export function toUtf8(name: string, bytes: Uint8Array): Buffer {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const start = buffer.toString('hex', 0, 4);
-  if (start === 'fffe0000' || start === '0000feff') throw new EncodingError(`${name} is UTF-32 text: save it as UTF-8`);
-  if (start.startsWith('efbbbf')) return buffer.subarray(3);
-  if (/^(..)?00/.test(start) && start !== '00000000')
-    throw new EncodingError(`${name} is binary, or UTF-16 without a byte order mark: save it as UTF-8`);
-  if (!/^(fffe|feff)/.test(start)) return buffer;
-  const encoding = bytes[0] === 0xff ? 'UTF-16LE' : 'UTF-16BE';
-  try {
-    return Buffer.from(new TextDecoder(encoding, { fatal: true }).decode(bytes));
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
-    throw new EncodingError(`${name} is not valid ${encoding} text: save it as UTF-8`, { cause: error });
+  constructor(file: string, line: number) {
+    super(`${file}:${line}: ${notUtf8}`);
+    this.line = line;
   }
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark. Throws EncodingError, which never quotes the text. */
-export function decodeText(name: string, bytes: Uint8Array, invalid: InvalidText = 'refuse'): string {
-  const buffer = toUtf8(name, bytes);
-  if (invalid === 'mark' || isUtf8(buffer)) return buffer.toString();
-  // Decode line by line, so that a comment in another encoding does not affect how the other lines are decoded.
-  const lines = splitLines(buffer.toString('latin1')).map((line) => Buffer.from(line, 'latin1'));
-  if (invalid === 'latin1') return lines.map((line) => line.toString(isUtf8(line) ? 'utf8' : 'latin1')).join('\n');
-  throw new EncodingError(`${name} ${notUtf8} (line ${lines.findIndex((line) => !isUtf8(line)) + 1})`);
+export const splitLines = (text: string): string[] => text.split(/\r\n|\n|\r/);
+
+/** Stands for invalid bytes. A file may hold a genuine U+FFFD, but decoding never yields a lone surrogate. */
+const garbleMark = '\udfff';
+
+/** True if a part of a `decodeCommented` text had invalid bytes, or a zero byte, which no text has. */
+export const isGarbled = (text: string): boolean => text.includes('\0') || /\p{Surrogate}/u.test(text);
+
+function decode(bytes: Uint8Array): { readonly text: string; readonly isLossy: boolean } {
+  const text = legacyHookDecode(bytes);
+  return { text, isLossy: text.includes('\ufffd') && !isValid(bytes) };
+}
+
+function isValid(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder(getBOMEncoding(bytes) ?? 'utf-8', { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Decodes a format without comments. Throws EncodingError. */
+export function decodeFile(file: string, bytes: Uint8Array): string {
+  const { text, isLossy } = decode(bytes);
+  const at = isLossy ? text.indexOf('\ufffd') : text.indexOf('\0');
+  if (at >= 0) throw new EncodingError(file, lineAt(text, at));
+  return text;
+}
+
+/** Allocates nothing, because a request body may consist of millions of lines. */
+function lineAt(text: string, index: number): number {
+  let line = 1;
+  for (let at = 0; at < index; at++) if (text[at] === '\n' || (text[at] === '\r' && text[at + 1] !== '\n')) line++;
+  return line;
+}
+
+/**
+ * Decodes a format whose comments may hold any bytes. Its parser must refuse whatever else `isGarbled`. In a file without LF,
+ * each CR becomes one.
+ */
+export function decodeCommented(bytes: Uint8Array): string {
+  const { text, isLossy } = decode(bytes);
+  const marked = isLossy ? text.replaceAll('\ufffd', garbleMark) : text;
+  return marked.includes('\n') ? marked : marked.replaceAll('\r', '\n');
+}
+
+/** The bytes to edit in a file that is written back: a comment in any 8-bit encoding stays, and a byte order mark goes. */
+export const editableBytes = (bytes: Uint8Array): Uint8Array =>
+  getBOMEncoding(bytes) === null ? bytes : new TextEncoder().encode(legacyHookDecode(bytes));
+
+/**
+ * Applies a parser that knows nothing of encodings to a format with `#` comments. `valuesOf` lists what it has taken from
+ * the text. Throws EncodingError, also in place of the parser's error for a garbled text.
+ */
+export async function parseCommented<T>(
+  file: string,
+  bytes: Uint8Array,
+  parse: (text: string) => T | Promise<T>,
+  valuesOf: (parsed: T) => readonly string[],
+): Promise<T> {
+  const text = decodeCommented(bytes);
+  if (!isGarbled(text)) return parse(text);
+  const lines = splitLines(text);
+  const beforeComment = lines.findIndex((line) => isGarbled(line.split(/(?:^|\s)#/, 1)[0]));
+  const refusal = new EncodingError(file, 1 + (beforeComment >= 0 ? beforeComment : lines.findIndex(isGarbled)));
+  let parsed: T;
+  try {
+    parsed = await parse(text);
+  } catch {
+    throw refusal; // the likely cause
+  }
+  if (valuesOf(parsed).some(isGarbled)) throw refusal;
+  return parsed;
 }

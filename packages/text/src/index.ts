@@ -1,4 +1,13 @@
-export { EncodingError, decodeText, isGarbled, notUtf8, splitLines, toUtf8 } from './decode.ts';
-export type { InvalidText } from './decode.ts';
+export {
+  EncodingError,
+  decodeCommented,
+  decodeFile,
+  editableBytes,
+  getBOMEncoding,
+  isGarbled,
+  notUtf8,
+  parseCommented,
+  splitLines,
+} from './decode.ts';
 export { escapeControls, escapeControlsInLines, propertyValue, shellQuote, unicodeEscapes } from './escape.ts';
 export { distance as editDistance } from 'fastest-levenshtein';

@@ -1,5 +1,7 @@
 // Parses the body of the admin command shed_connections. Error messages begin as in ZooKeeper 3.10.
 
+import { EncodingError, decodeFile } from '@corral/text';
+
 const bodyBytesMax = 16384;
 const example = 'such as {"percentage": 25}';
 
@@ -13,9 +15,10 @@ export async function readPercentage(body: AsyncIterable<Uint8Array> | undefined
     for await (const chunk of body ?? []) if ((length += chunk.length) <= bodyBytesMax) chunks.push(chunk);
     if (length === 0) return `Request body is required, ${example}`;
     if (length > bodyBytesMax) return `Request body has ${length} bytes; the limit is ${bodyBytesMax}`;
-    request = JSON.parse(new TextDecoder().decode(Buffer.concat(chunks))) as typeof request;
-  } catch {
-    return `Invalid JSON or failed to read request body: expected UTF-8 ${example}`;
+    request = JSON.parse(decodeFile('the request body', Buffer.concat(chunks))) as typeof request;
+  } catch (error) {
+    const cause = error instanceof EncodingError ? error.message : `expected JSON ${example}`;
+    return `Invalid JSON or failed to read request body: ${cause}`;
   }
   const value = request?.percentage;
   if (value === undefined) return 'Missing required field: percentage';

@@ -4,11 +4,11 @@ import { readFile } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { isRecord, parseJson } from '@corral/protocol';
-import { editDistance } from '@corral/text';
+import { decodeFile, editDistance } from '@corral/text';
 import { makeDirectories, writePrivately } from '../lib/atomic-file.ts';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
-import { decodeFile, located } from '../lib/user-input.ts';
+import { located } from '../lib/user-input.ts';
 
 export interface SavedContext {
   readonly server: string;

@@ -5,11 +5,12 @@ import { promisify } from 'node:util';
 import type { ClientOptions, DigestMd5Options } from '@corral/client';
 import type { KerberosOptions } from '@corral/client/kerberos';
 import { trimEnd } from '@corral/protocol';
+import { EncodingError, decodeCommented, decodeFile } from '@corral/text';
 import type { Context } from '../lib/context.ts';
 import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
 import { UsageError } from '../lib/exit-codes.ts';
-import { decodeFile, decodePem, located } from '../lib/user-input.ts';
+import { decodePem, located } from '../lib/user-input.ts';
 import { ownName } from './own-name.ts';
 
 export interface Target {
@@ -129,7 +130,7 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
     const { stdout } = await promisify(exec)(passwordCommand, { encoding: 'buffer' });
     return trimEnd(decodeFile(`the password of ${user}`, stdout));
   } catch (error) {
-    if (error instanceof UsageError) throw error;
+    if (error instanceof EncodingError) throw error;
     const { stderr = '' } = error as { readonly stderr?: Buffer };
     throw new UsageError(
       trimEnd(`the command for the password of ${user} failed: ${passwordCommand}\n${stderr.toString()}`),
@@ -149,7 +150,7 @@ export async function savedTls({ tls }: SavedContext, context: Context): Promise
     return javaTls(tls.properties, context);
   }
   const read = async (path: string | undefined): Promise<Buffer | undefined> =>
-    path === undefined ? undefined : Buffer.from(decodePem(path, await context.readFile(path)));
+    path === undefined ? undefined : Buffer.from(decodePem(await context.readFile(path)));
   const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key ?? tls.cert)];
   if (ca?.includes('-----BEGIN CERTIFICATE') === false) throw new UsageError(`${tls.ca} holds no certificate in PEM`);
   if (cert !== undefined && key !== undefined) await checkPair(cert, key, tls.cert!, tls.key ?? tls.cert!);
@@ -158,7 +159,7 @@ export async function savedTls({ tls }: SavedContext, context: Context): Promise
 
 async function javaTls(file: string, context: Context): Promise<ClientOptions['tls']> {
   const { javaClientTls } = await import('@corral/security');
-  const text = decodeFile(file, await context.readFile(file), 'latin1');
+  const text = decodeCommented(await context.readFile(file));
   const tls = located(file, () => javaClientTls(text));
   if (tls === undefined) throw new UsageError(`${file}: expected zookeeper.client.secure=true`);
   return tls;

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import type { Env, ProcessState } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
-import { locate, textOf } from './files.ts';
+import { encodingDoubts, locate, textOf } from './files.ts';
 import { commandAsOption, sourcing } from './unread.ts';
 
 export interface ShellState extends ProcessState {
@@ -74,13 +74,14 @@ export async function runInBash(run: Run): Promise<ShellState | undefined> {
   const foreign = Object.entries(run.env).filter(([name]) => /\W/.test(name));
   const env = Object.fromEntries([...foreign, ...exported.split('\n').map((name) => [name, variables[name]] as const)]);
   const sourced = files.split('\n').filter((file) => !['', 'environment', 'main', run.args[0]].includes(file));
+  const read = [...new Set(sourced.map((file) => locate(run.cwd, file)))];
   return {
     env: { ...env, LANGUAGE: run.env['LANGUAGE'] },
     cwd,
     umask: parseInt(umask, 8),
     variables,
-    files: [...new Set(sourced.map((file) => locate(run.cwd, file)))],
-    doubts,
+    files: read,
+    doubts: [...doubts, ...read.flatMap((file) => encodingDoubts(file))],
     output,
   };
 }

@@ -4,19 +4,20 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { reviewLines } from '@corral/doctor';
 import type { ReviewedSetting } from '@corral/doctor';
-import type { InvalidText } from '@corral/text';
+import { EncodingError, decodeCommented, isGarbled } from '@corral/text';
 import type { Env } from '../lib/context.ts';
 import { UsageError, fileProblem } from '../lib/exit-codes.ts';
-import { decodeFile } from '../lib/user-input.ts';
 
 const bytesMax = 1 << 16;
 
-/** The text with LF line ends. An unusable file counts as empty, and is added to `doubts`. */
-export function textOf(file: string, doubts: string[] = [], invalid: InvalidText = 'mark'): string {
+/** The text with LF line ends. An unusable file counts as empty. It is added to `doubts`, and so is code that is not UTF-8. */
+export function textOf(file: string, doubts: string[] = []): string {
   try {
     const stat = statSync(file);
     if (!stat.isFile() || stat.size > bytesMax) throw new UsageError(`${file} is not a file of at most 64 KiB`);
-    return decodeFile(file, readFileSync(file), invalid).replaceAll('\r\n', '\n');
+    const text = decodeCommented(readFileSync(file)).replaceAll('\r\n', '\n');
+    doubts.push(...encodingDoubts(file, text));
+    return text;
   } catch (error) {
     doubts.push(fileProblem(error) ?? (error as Error).message);
     return '';
@@ -24,14 +25,19 @@ export function textOf(file: string, doubts: string[] = [], invalid: InvalidText
 }
 
 /** The settings of a zoo.cfg, decoded as the server does. An unusable file has none. */
-export const settingsIn = (configFile: string): ReviewedSetting[] =>
-  reviewLines(textOf(configFile, [], 'latin1')) ?? [];
+export const settingsIn = (configFile: string): ReviewedSetting[] => reviewLines(textOf(configFile)) ?? [];
+
+const codeIn = (text: string): string[] =>
+  text.split('\n').map((line) => line.replace(/(^|\s)#.*|^\s*(echo|rem)\s.*/i, '').trim());
 
 /** The lines of a script, with comments and messages blanked. */
-export const codeOf = (file: string, doubts?: string[]): string[] =>
-  textOf(file, doubts)
-    .split('\n')
-    .map((line) => line.replace(/(^|\s)#.*|^\s*(echo|rem)\s.*/i, '').trim());
+export const codeOf = (file: string, doubts?: string[]): string[] => codeIn(textOf(file, doubts));
+
+/** Names the first line whose code is not UTF-8. */
+export function encodingDoubts(file: string, text = textOf(file)): string[] {
+  const at = codeIn(text).findIndex(isGarbled);
+  return at < 0 ? [] : [new EncodingError(file, at + 1).message];
+}
 
 export const physical = (path: string): string => (existsSync(path) ? realpathSync.native(path) : path);
 

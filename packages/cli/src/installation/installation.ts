@@ -1,7 +1,7 @@
 // The settings that a ZooKeeper installation passes to Java, for zkServer, zkCli, doctor and init --from.
 
 import type { JavaOption, JavaOptions } from '@corral/config';
-import { isGarbled, notUtf8 } from '@corral/text';
+import { notUtf8 } from '@corral/text';
 import type { Env } from '../lib/context.ts';
 import type { ShellState } from './bash.ts';
 import { codeOf, textOf, locate } from './files.ts';
@@ -75,7 +75,9 @@ export async function withOptions(
   for (const { text, where } of options) {
     if (await mayHideSetting(text))
       doubts.push(`${where} depends on a command, or on a variable that is set elsewhere${inFiles}`);
-    if (isGarbled(text)) doubts.push(`${where} ${notUtf8}${inFiles}`);
+    // Node and bash decode a variable themselves. If its text is from a file, a doubt names the line already.
+    if (text.includes('\ufffd') && !doubts.some((doubt) => doubt.endsWith(notUtf8)))
+      doubts.push(`${where}${inFiles}: ${notUtf8}`);
   }
   const texts = state.files.map((file) => ({ file, code: codeOf(file).join(' ') }));
   const located = options.map(({ text, where }) => {

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isWindows } from '@corral/platform';
+import { getBOMEncoding } from '@corral/text';
 import type { ProcessState } from '../lib/context.ts';
 import type { ShellState } from './bash.ts';
 import { codeOf, debianFilesIn, defaultConfDir, physical, startFilesIn, textOf, zkEnvOf, locate } from './files.ts';
@@ -66,7 +67,9 @@ export async function evaluateStartFiles(start: Start): Promise<ShellState> {
 }
 
 function isMisreadByBash(file: string): boolean {
-  return textOf(file) !== '' && /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)|\r/.test(readFileSync(file, 'latin1'));
+  if (textOf(file) === '') return false;
+  const bytes = readFileSync(file);
+  return getBOMEncoding(bytes) !== null || bytes.includes('\r') || bytes.includes(0);
 }
 
 const explained = (state: ShellState, reason: string): ShellState =>

@@ -27,14 +27,18 @@ export const ownerOnly = 0o600;
 const syncDescriptor = promisify(fsync);
 
 /** `mode` applies only to a new file. Follows symlinks, and writes directly to devices and pipes. */
-export const writeAtomically = (path: string, text: string, { mode = 0o666 } = {}): Promise<void> =>
+export const writeAtomically = (path: string, text: string | Uint8Array, { mode = 0o666 } = {}): Promise<void> =>
   writeThrough(path, text, (there) => ({ mode: there === undefined ? mode : there.mode & 0o7777, owner: there }));
 
 /** Like `writeAtomically`, but only its owner may read the file, whatever its mode was. */
 export const writePrivately = (path: string, text: string): Promise<void> =>
   writeThrough(path, text, (there) => ({ mode: ownerOnly, owner: there }));
 
-async function writeThrough(path: string, text: string, accessOf: (there?: Stats) => Access): Promise<void> {
+async function writeThrough(
+  path: string,
+  text: string | Uint8Array,
+  accessOf: (there?: Stats) => Access,
+): Promise<void> {
   const there = await statOf(path);
   if (there?.isFile() === false) return writeFile(path, text);
   try {

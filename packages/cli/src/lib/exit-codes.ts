@@ -1,6 +1,7 @@
 // Exit codes are part of the interface: scripts branch on them.
 
 import type { ZkErrorCode } from '@corral/client';
+import { EncodingError } from '@corral/text';
 
 export const exitCodes = {
   ok: 0,
@@ -91,7 +92,7 @@ export function fileProblem(error: unknown): string | undefined {
 /** Maps an error to an exit code. Client errors are recognized by their properties, to avoid loading the client. */
 export function exitCodeOf(error: unknown): ExitCode {
   // The client throws TypeError and RangeError for invalid arguments.
-  const isMistaken = [UsageError, TypeError, RangeError].some((kind) => error instanceof kind);
+  const isMistaken = [UsageError, EncodingError, TypeError, RangeError].some((kind) => error instanceof kind);
   if (isMistaken || fileProblem(error) !== undefined) return exitCodes.usage;
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return exitCodes.failed;
   if (error.name === 'ConnectError' && error.code !== 'AuthFailed') return exitCodes.connect;

@@ -14,5 +14,10 @@ it.each(['\n', '\r\n', '\r'])('reads lines that end in %j, in every encoding', a
 });
 
 it('names the line that is in another encoding', async () => {
-  await expect(byteByByte(Buffer.from('ls /\nset /a Café\n', 'latin1'))).rejects.toThrow(/UTF-8.*line 2/);
+  await expect(byteByByte(Buffer.from('ls /\nset /a Café\n', 'latin1'))).rejects.toThrow('standard input:2: not UTF-8');
+});
+
+it('passes a comment in another encoding, and a genuine U+FFFD', async () => {
+  const bytes = Buffer.concat([Buffer.from('  # Café\n', 'latin1'), Buffer.from('set /a \ufffd\n')]);
+  expect(await byteByByte(bytes)).toEqual([expect.stringContaining('# Caf'), 'set /a \ufffd']);
 });

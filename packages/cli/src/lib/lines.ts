@@ -1,38 +1,31 @@
 // Streams the lines of stdin, without line endings.
 
-import { isUtf8 } from 'node:buffer';
-import { notUtf8, splitLines } from '@corral/text';
-import { UsageError } from './exit-codes.ts';
-import { decodeFile } from './user-input.ts';
+import { EncodingError, decodeCommented, getBOMEncoding, isGarbled, splitLines } from '@corral/text';
 
-const name = 'standard input';
-
-/** Throws UsageError at the first line that is not valid text, unless it is a comment. */
+/** Throws EncodingError at the first line that is neither valid text nor a comment. */
 export async function* linesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<string> {
   let count = 0;
   for await (const bytes of piecesOf(input)) {
-    const isComment = bytes[0] === 0x23 && !bytes.subarray(0, -2).includes('\r');
-    if (count > 0 && !isComment && !isUtf8(bytes)) throw new UsageError(`${name} ${notUtf8} (line ${count + 1})`);
-    const lines = splitLines(count === 0 && !isComment ? decodeFile(name, bytes) : bytes.toString());
+    const lines = splitLines(decodeCommented(bytes));
     if (lines.at(-1) === '') lines.pop();
-    count += lines.length;
-    yield* lines;
+    for (const line of lines) {
+      count++;
+      if (isGarbled(line) && !/^[ \t]*#/.test(line)) throw new EncodingError('standard input', count);
+      yield line;
+    }
   }
 }
 
-/** Splits the input after each LF. UTF-16 input is not split, because byte 0x0A also occurs inside its characters. */
+/** Splits the input after each LF, so that a line runs before the next one arrives. In UTF-16, that byte ends no line. */
 async function* piecesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<Buffer> {
-  const pending: Buffer[] = [];
-  let isUtf16: boolean | undefined;
+  let rest = Buffer.alloc(0);
   for await (const chunk of input) {
-    let rest = Buffer.from(chunk);
-    if (rest.length === 0) continue;
-    isUtf16 ??= rest[0] >= 0xfe;
-    for (let end = isUtf16 ? -1 : rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
-      yield Buffer.concat([...pending.splice(0), rest.subarray(0, end + 1)]);
+    rest = Buffer.concat([rest, Buffer.from(chunk)]);
+    if (getBOMEncoding(rest)?.startsWith('utf-16') === true) continue;
+    for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
+      yield rest.subarray(0, end + 1);
       rest = rest.subarray(end + 1);
     }
-    pending.push(rest);
   }
-  yield Buffer.concat(pending);
+  yield rest;
 }

@@ -1,6 +1,6 @@
 import { parseJson } from '@corral/protocol';
 import { expect, it } from 'vitest';
-import { decodeFile, decodePem } from './user-input.ts';
+import { decodePem } from './user-input.ts';
 
 it.each(['"b": NaN', '"b": [1,]', '// comment', "'b': 1", '"a": 2', '"b": 1 2'])(
   'names the line of %s in JSON',
@@ -9,10 +9,6 @@ it.each(['"b": NaN', '"b": [1,]', '// comment', "'b': 1", '"a": 2', '"b": 1 2'])
   },
 );
 
-it('takes CR as a line end only in a file without LF', () => {
-  expect(['a\rb\r', 'a\rb\n'].map((text) => decodeFile('file', Buffer.from(text)))).toEqual(['a\nb\n', 'a\rb\n']);
-});
-
 it('reads indented PEM in UTF-16', () => {
-  expect(decodePem('file', Buffer.from('\ufeff  -----BEGIN\r\n  QQ==\r\n', 'utf16le'))).toBe('-----BEGIN\nQQ==\n');
+  expect(decodePem(Buffer.from('\ufeff  -----BEGIN\r\n  QQ==\r\n', 'utf16le'))).toBe('-----BEGIN\nQQ==\n');
 });

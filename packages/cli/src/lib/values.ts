@@ -3,10 +3,10 @@
 import { constants } from 'node:buffer';
 import { durationMs, readMoment, readTime } from '@corral/history';
 import type { Moment } from '@corral/history';
+import { parseCommented } from '@corral/text';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { hex } from './output.ts';
-import { parseCommented } from './user-input.ts';
 
 /** Longest accepted duration, about 30 years. More is probably a mistake in the unit. */
 const durationMsMax = 1e12;
@@ -82,7 +82,10 @@ export async function readCommented<T>(
   valuesOf: (parsed: T) => readonly string[],
 ): Promise<T> {
   const bytes = argument === '-' ? await readAll(context.stdin) : await context.readFile(argument);
-  return parseCommented(argument === '-' ? 'standard input' : argument, bytes, parse, valuesOf);
+  const name = argument === '-' ? 'standard input' : argument;
+  if (Buffer.from(bytes.subarray(0, 4)).toString() === 'ZKSN')
+    throw new UsageError(`${name} is a snapshot, not text: pass its path to import, sync, diff, du or export`);
+  return parseCommented(name, bytes, parse, valuesOf);
 }
 
 /** The password in the variable that --password-env names. */

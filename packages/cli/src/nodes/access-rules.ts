@@ -5,9 +5,9 @@ import type { ZkErrorCode } from '@corral/client';
 import { AccessError, accessPath, accessSeal, parseAccess, rulesProblem } from '@corral/core';
 import type { AccessDocument, AccessRole, Identity } from '@corral/core';
 import { anyVersion, encodeText } from '@corral/protocol';
+import { decodeFile } from '@corral/text';
 import type { Task } from '../connection/with-client.ts';
 import { CodedError, UsageError, advising } from '../lib/exit-codes.ts';
-import { decodeFile } from '../lib/user-input.ts';
 
 export type Change = (before: AccessDocument) => AccessDocument;
 

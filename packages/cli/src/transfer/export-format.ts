@@ -1,6 +1,6 @@
 // Converts between nodes and export files, within the memory of this process.
 
-import { ExportError, exportText, parseExport as parseWith } from '@corral/shell/export-format';
+import { ExportError, exportText, parseExport as parseWith, textsOf } from '@corral/shell/export-format';
 import type { DocumentFormat, Export, NodeJson } from '@corral/shell/export-format';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
@@ -52,8 +52,7 @@ export const readExportFile = (
         if (error instanceof UsageError && file !== '-') error.message = `${file}: ${error.message}`;
         throw error;
       }),
-    ({ nodes }) =>
-      nodes.flatMap(({ path, data, acl }) => [path, new TextDecoder().decode(data ?? undefined), JSON.stringify(acl)]),
+    textsOf,
   );
 
 function checkDataLength(length: number): void {

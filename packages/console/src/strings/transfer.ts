@@ -23,8 +23,10 @@ export const t = strings({
     (size: string) => `导入内容超过控制台的上限 ${size}，请使用 corral import FILE。`,
   ],
   notText: [
-    'The file is not UTF-8 or UTF-16 text. Decompress it or save it as UTF-8. A snapshot needs corral import FILE.',
-    '文件不是 UTF-8 或 UTF-16 文本。请先解压，或另存为 UTF-8。快照需要用 corral import FILE 导入。',
+    (line: number) =>
+      `Line ${line} is not UTF-8 text. Save the file as UTF-8, or decompress it. A snapshot needs corral import FILE.`,
+    (line: number) =>
+      `第 ${line} 行不是 UTF-8 文本。请把文件另存为 UTF-8，或先解压。快照需要用 corral import FILE 导入。`,
   ],
   importTo: ['Path for the root of the export', '导出内容的根节点写到'],
   newPath: ['New path', '新路径'],

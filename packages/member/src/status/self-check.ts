@@ -33,7 +33,7 @@ type Entries = ReadonlyMap<string, string>;
 /** Undefined if the file cannot be read. */
 function entriesOf(file: string | undefined): Entries | undefined {
   try {
-    const entries = file === undefined ? undefined : parseProperties(readSecurityText(file, 'mark'));
+    const entries = file === undefined ? undefined : parseProperties(readSecurityText(file));
     return entries && new Map(entries.map(({ key, value }) => [key, value]));
   } catch (error) {
     if (error instanceof ConfigError || error instanceof PropertySyntaxError) return undefined;

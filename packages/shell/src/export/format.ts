@@ -92,6 +92,20 @@ export async function parseExport<N extends { readonly path: string }>(
   return { root: typeof document['root'] === 'string' ? document['root'] : '', nodes };
 }
 
+/** The free texts of an export, to check their encoding. `parseExport` itself refuses data with a lone surrogate. */
+export const textsOf = ({ root, nodes }: Export<Texts>): string[] => [
+  root,
+  ...nodes.flatMap(({ path, audience = '', acl = [] }) => [
+    path,
+    audience,
+    ...acl.map(({ scheme, id }) => scheme + id),
+  ]),
+];
+
+type Texts = Pick<NodeJson, 'path' | 'audience'> & {
+  readonly acl?: readonly { readonly scheme: string; readonly id: string }[] | undefined;
+};
+
 function refuse(problem: string): never {
   throw new ExportError(problem);
 }

@@ -332,9 +332,15 @@ it('set checks hand-written access rules', async () => {
   expect(await succeeds('access list')).toContain('Zoë');
 });
 
-it('users add does not rewrite a file in another encoding', async () => {
-  const content = Buffer.from('# Zoë\n', 'latin1');
+it('users add does not rewrite a file with a name in another encoding', async () => {
+  const content = Buffer.from(`Zoë:zk-sasl-md5:${'0'.repeat(32)}\n`, 'latin1');
   const file = await saved(content);
-  expect((await corral(['users', 'add', 'bob', '--file', file])).err).toContain('UTF-8');
+  expect((await corral(['users', 'add', 'bob', '--file', file])).err).toContain(':1: not UTF-8');
   expect(await readFile(file)).toEqual(content);
+});
+
+it('users add keeps the bytes of a comment in another encoding', async () => {
+  const file = await saved(Buffer.from('# Zoë\n', 'latin1'));
+  for (let times = 0; times < 2; times++) await corral(['users', 'add', 'zoë', '--file', file]);
+  expect(await readFile(file, 'latin1')).toMatch(/^# Zoë\nzoÃ«:[^\n]+\n$/);
 });

@@ -204,10 +204,10 @@ test('a relative dataDir keeps its escaped backslashes', async () => {
   );
 });
 
-test('a relative dataDir in Latin-1 is read as the server reads it', async () => {
+test('a relative dataDir with an escape is read as the server reads it', async () => {
   fs.mkdirSync(join(cwd, 'données'));
   await runApache();
-  fs.writeFileSync(join(cwd, 'conf/zoo.cfg'), `dataDir=données\nclientPort=${ports[0]}\n`, 'latin1');
+  fs.writeFileSync(join(cwd, 'conf/zoo.cfg'), `# é\ndataDir=donn\\u00e9es\nclientPort=${ports[0]}\n`, 'latin1');
   expect(await doctor()).toContain(`would use ${join(process.cwd(), 'données')}.`);
 });
 

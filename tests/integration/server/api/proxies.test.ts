@@ -91,5 +91,5 @@ it('a body may have a byte order mark, and the default type of curl', async () =
     expect((await http.call('GET /node', { query: { path: `/bom${i}` } })).data === data).toBe(true);
   }
   const odd = Buffer.concat([utf16(), Buffer.of(10)]);
-  expect((await curl.raw('POST', '/api/v1/node?path=/odd', odd)).text).toContain('not UTF-8 or UTF-16');
+  expect((await curl.raw('POST', '/api/v1/node?path=/odd', odd)).text).toContain('the request body:1: not UTF-8');
 });

@@ -1,34 +1,33 @@
 // Reads a JSON body within two bounds: its bytes, and the number of its values. A megabyte of `[0,0,…` would take far
 // longer to parse and to check than a megabyte of data.
 
-import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
-import { TextDecoder } from 'node:util';
 import { ProblemError } from '@corral/api';
+import { EncodingError, decodeFile } from '@corral/text';
+import secureJson from 'secure-json-parse';
 import { isFromBrowser } from '../../common/cross-site.ts';
 import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
 
 const valuesMax = 5000;
-/** Bytes of a request body that are scanned before yielding to the event loop. */
-const countedBytes = 65_536;
-const utf8Bom = Buffer.from('\ufeff');
+/** Characters of a request body that are scanned before yielding to the event loop. */
+const countedLength = 65_536;
 const [quote, backslash, comma, bracket, brace] = Buffer.from('"\\,[{');
 
 /** Counts the values of a JSON text, chunk by chunk, without parsing it. */
 class ValueCounter {
   count = 0;
   #isInString = false;
-  /** Bytes to skip in the next chunk: 1 if the previous chunk ended with an escaping backslash. */
+  /** Characters to skip in the next chunk: 1 if the previous chunk ended with an escaping backslash. */
   #skipped = 0;
 
-  add(chunk: Buffer): void {
+  add(chunk: string): void {
     let isInString = this.#isInString;
     let at = this.#skipped;
     for (; at < chunk.length; at++) {
-      const byte = chunk[at];
-      if (byte === quote) isInString = !isInString;
-      else if (byte === backslash) at++;
-      else if (!isInString && (byte === comma || byte === bracket || byte === brace)) this.count++;
+      const code = chunk.charCodeAt(at);
+      if (code === quote) isInString = !isInString;
+      else if (code === backslash) at++;
+      else if (!isInString && (code === comma || code === bracket || code === brace)) this.count++;
     }
     this.#isInString = isInString;
     this.#skipped = at - chunk.length;
@@ -43,16 +42,16 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   const isDefaultType = /^(application\/x-www-form-urlencoded *(;|$)|$)/i.test(type) && !isFromBrowser(request.headers);
   if (!isDefaultType && !/^application\/json *(;|$)/i.test(type))
     throw new ProblemError('UnsupportedMediaType', 'send the body with the header Content-Type: application/json');
-  const values = new ValueCounter();
-  const bytes = await readBytes(request, Number(length), bytesMax, values);
+  const bytes = await readBytes(request, Number(length), bytesMax);
   if (bytes.length === 0) return undefined;
   await pauseIfLarge(bytes.length);
-  if (!isUtf8(bytes)) throw new ProblemError('BadRequest', 'the request body is not UTF-8');
-  const text = bytes.toString('utf8', bytes.subarray(0, utf8Bom.length).equals(utf8Bom) ? utf8Bom.length : 0);
-  // Reject the key __proto__, which validation would silently drop. Inside a string, its quotes would be escaped.
-  if (text.includes('__proto__') && /(?<!\\)"__proto__"\s*:/.test(text))
-    throw new ProblemError('BadRequest', 'the body has the key __proto__, which is not allowed');
-  await pauseIfLarge(bytes.length);
+  const text = decode(bytes);
+  const values = new ValueCounter();
+  for (let at = 0; at < text.length; at += countedLength) {
+    await pauseIfLarge(bytes.length);
+    values.add(text.slice(at, at + countedLength));
+    if (values.count > valuesMax) throw tooLarge(`${valuesMax} values`);
+  }
   const value = parse(text);
   await pauseIfLarge(bytes.length + values.count * bytesPerValue);
   return value;
@@ -61,63 +60,48 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
 /** Parses JSON that came inside a string of the body, with the same limit on its values. */
 export function parseEmbedded(text: string, name: string): unknown {
   const values = new ValueCounter();
-  if (text.length > valuesMax) values.add(Buffer.from(text));
+  if (text.length > valuesMax) values.add(text);
   if (values.count > valuesMax) throw new ProblemError('TooLarge', `${name} has more than ${valuesMax} values`);
   return parse(text, name);
 }
 
+function decode(bytes: Buffer): string {
+  try {
+    return decodeFile('the request body', bytes);
+  } catch (error) {
+    throw error instanceof EncodingError ? new ProblemError('BadRequest', error.message) : error;
+  }
+}
+
 function parse(text: string, name = 'the request body'): unknown {
   try {
-    return JSON.parse(text);
+    // The key __proto__ is refused, because validation would silently drop it.
+    return secureJson.parse(text, { constructorAction: 'ignore' });
   } catch (error) {
+    if (String(error).endsWith('forbidden prototype property'))
+      throw new ProblemError('BadRequest', `${name} has the key __proto__, which is not allowed`);
     // Report only the position, because the parser's message may quote a password.
     throw new ProblemError('BadRequest', `${name} is not JSON${/ at position \d+/.exec(String(error))?.[0] ?? ''}`);
   }
 }
 
-/** The byte order mark of UTF-16 starts with a byte that UTF-8 never uses. */
-const utf16DecoderFor = (firstByte: number): TextDecoder | undefined =>
-  firstByte < 0xfe ? undefined : new TextDecoder(firstByte === 0xff ? 'utf-16le' : 'utf-16be', { fatal: true });
+const tooLarge = (limit: string): ProblemError =>
+  new ProblemError('TooLarge', `the request body has more than ${limit}`);
 
-/** Reads the request body within its limits, converting UTF-16 to UTF-8. */
-async function readBytes(
-  request: IncomingMessage,
-  announced: number,
-  bytesMax: number,
-  values: ValueCounter,
-): Promise<Buffer> {
-  const tooLarge = (limit: string): ProblemError => {
-    request.resume(); // drain the body, or a client that is still sending never reads the response
-    return new ProblemError('TooLarge', `the request body has more than ${limit}`);
-  };
-  if (announced > bytesMax) throw tooLarge(`${bytesMax} bytes`);
+async function readBytes(request: IncomingMessage, announced: number, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  let utf16: TextDecoder | undefined;
   try {
+    if (announced > bytesMax) throw tooLarge(`${bytesMax} bytes`);
     for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-      if (bytes === 0) utf16 = utf16DecoderFor(chunk[0]);
       bytes += chunk.length;
-      // Process a large body chunk in pieces: one event loop turn can deliver dozens of chunks, or the whole body.
-      for (let at = 0; at < chunk.length; at += countedBytes) {
-        const raw = chunk.subarray(at, at + countedBytes);
-        const piece = utf16 === undefined ? raw : Buffer.from(utf16.decode(raw, { stream: true }));
-        values.add(piece);
-        chunks.push(piece);
-        await pauseIfLarge(bytes);
-      }
-      if (bytes > bytesMax || values.count > valuesMax) break;
+      if (bytes > bytesMax) throw tooLarge(`${bytesMax} bytes`);
+      chunks.push(chunk);
     }
-    if (request.readableEnded) utf16?.decode();
   } catch (error) {
-    request.resume();
-    const isMalformed = (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA';
-    throw new ProblemError(
-      'BadRequest',
-      isMalformed ? 'the request body is not UTF-8 or UTF-16' : 'the request body ended before it was complete',
-    );
+    request.resume(); // drain the body, or a client that is still sending never reads the response
+    if (error instanceof ProblemError) throw error;
+    throw new ProblemError('BadRequest', 'the request body ended before it was complete');
   }
-  if (bytes > bytesMax) throw tooLarge(`${bytesMax} bytes`);
-  if (values.count > valuesMax) throw tooLarge(`${valuesMax} values`);
   return Buffer.concat(chunks);
 }

@@ -110,7 +110,7 @@ function keysOf(env: Env): S3ClientConfig['credentials'] {
 async function authorities(file: string | undefined): Promise<string | undefined> {
   if (file === undefined) return undefined;
   if (!existsSync(file)) throw new UsageError(`AWS_CA_BUNDLE: there is no file ${file}`);
-  const pem = decodePem(file, await readFile(file));
+  const pem = decodePem(await readFile(file));
   if (!pem.includes('-----BEGIN CERTIFICATE'))
     throw new UsageError(`AWS_CA_BUNDLE: ${file} holds no certificate in PEM`);
   return pem;

@@ -129,7 +129,7 @@ async function seed({ connectString, caFile }: Playground, file: string, context
   const nodes = writable((await readExportFile(file, context)).nodes, '/', { acl: true });
   const client = await connect(
     connectString,
-    caFile === undefined ? {} : { tls: { ca: decodePem(caFile, await context.readFile(caFile)) } },
+    caFile === undefined ? {} : { tls: { ca: decodePem(await context.readFile(caFile)) } },
   );
   const signal = context.interrupted();
   try {

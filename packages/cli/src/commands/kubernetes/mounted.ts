@@ -13,8 +13,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
+import { decodeFile } from '@corral/text';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { decodeFile } from '../../lib/user-input.ts';
+import { decodeProperties } from '../../lib/properties-file.ts';
+import { decodePem } from '../../lib/user-input.ts';
 
 export const superUser = 'super';
 
@@ -36,7 +38,10 @@ export class Mounted {
   /** Reads a file of the mounted ConfigMap or Secrets. Throws when it is missing. */
   text(name: string): string {
     const file = this.path(name);
-    return decodeFile(file, readFileSync(file), /\.(cfg|crt|key)$/.test(name) ? 'latin1' : 'refuse');
+    if (/\.(crt|key)$/.test(name)) return decodePem(readFileSync(file));
+    return name.endsWith('.cfg')
+      ? decodeProperties(file, readFileSync(file)).text
+      : decodeFile(file, readFileSync(file));
   }
 
   /** Reads a password from a mounted Secret. Throws UsageError if it is empty or contains a newline. */

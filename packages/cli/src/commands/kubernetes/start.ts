@@ -9,6 +9,7 @@ import { encodeText, parseEnsembleConfig } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
 import { runServer } from '@corral/server/command';
 import { NodeFiles } from '@corral/storage';
+import { decodeCommented } from '@corral/text';
 import { digestId } from '../../nodes/acl-text.ts';
 import { plainServerEnv } from '../../installation/plain-server.ts';
 import type { Context } from '../../lib/context.ts';
@@ -22,7 +23,6 @@ import { statePortOf } from './peers.ts';
 import { superLogin } from './scale.ts';
 import { supervise } from './supervisor.ts';
 import type { SupervisedPod } from './supervisor.ts';
-import { decodeFile } from '../../lib/user-input.ts';
 
 export interface StartFlags {
   readonly config: string;
@@ -94,9 +94,7 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
     textOf(configFile)?.match(/^dynamicConfigFile=(.*)$/m) ?? undefined;
   const members = (): Member[] => {
     const file = ownList()?.[1];
-    return file === undefined
-      ? []
-      : [...parseEnsembleConfig(decodeFile(file, readFileSync(file), 'latin1')).members.values()];
+    return file === undefined ? [] : [...parseEnsembleConfig(decodeCommented(readFileSync(file))).members.values()];
   };
   const self = memberOf(pod, mounted.members(), members, idFile);
   const listenAddress = wildcardFor(flags.ip);
@@ -164,4 +162,4 @@ function memberOf(pod: string, listed: readonly Member[], committed: () => Membe
 }
 
 const textOf = (file: string): string | undefined =>
-  existsSync(file) ? decodeFile(file, readFileSync(file), 'latin1') : undefined;
+  existsSync(file) ? decodeCommented(readFileSync(file)) : undefined;

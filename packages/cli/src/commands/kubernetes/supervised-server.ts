@@ -4,6 +4,7 @@ import { ConfigError, loadConfig } from '@corral/config';
 import type { LoadedConfig } from '@corral/config';
 import type { Member } from '@corral/protocol';
 import { runServer } from '@corral/server/command';
+import { EncodingError } from '@corral/text';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, exitCodes } from '../../lib/exit-codes.ts';
 import { statePortOf } from './peers.ts';
@@ -24,7 +25,9 @@ export async function runSupervised(
     await supervise(pod, statePort, stop, stderr);
   } catch (error) {
     stderr.write(`corral server: ${(error as Error).message}\n`);
-    return error instanceof UsageError || error instanceof ConfigError ? exitCodes.usage : exitCodes.failed;
+    return [UsageError, EncodingError, ConfigError].some((kind) => error instanceof kind)
+      ? exitCodes.usage
+      : exitCodes.failed;
   }
   return runServer(argv, env, stop.signal).finally(() => stop.abort());
 }

@@ -10,7 +10,7 @@ import { UsageError } from '../../lib/exit-codes.ts';
 import { decodePem } from '../../lib/user-input.ts';
 import { appendToFile, makeDirectories, removeFile, writeAtomically } from '../../lib/atomic-file.ts';
 
-export const readPem = (file: string): string => decodePem(file, readFileSync(file));
+export const readPem = (file: string): string => decodePem(readFileSync(file));
 
 /** The CA's own files. `issued` lists every certificate ever issued, so that revoking also covers pre-renewal ones. */
 const own = { cert: 'ca.pem', key: 'ca.key', crl: 'crl.pem', issued: 'issued.pem' };

@@ -3,9 +3,9 @@
 
 import { lstatSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { decodeFile } from '@corral/text';
 import { writeAtomically } from '../../lib/atomic-file.ts';
 import { fileProblem } from '../../lib/exit-codes.ts';
-import { decodeFile } from '../../lib/user-input.ts';
 import { CaDirectory, readPem } from './ca-directory.ts';
 import { judgeKeyStore, judgeList, judgeTrustStore } from './copy-proofs.ts';
 import type { Judge } from './copy-proofs.ts';
@@ -87,7 +87,7 @@ function mayExist(file: string): boolean {
   }
 }
 
-const readText = (file: string): string => decodeFile(file, readFileSync(file), 'refuse');
+const readText = (file: string): string => decodeFile(file, readFileSync(file));
 
 /** The entry `name` of the Secret. One in another form than init's reads as empty, and so is never taken for a copy. */
 function entriesOf(file: string, name: string): Copy[] {

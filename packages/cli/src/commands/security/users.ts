@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { trim } from '@corral/protocol';
 import { readUsersFile, usersFileLine } from '@corral/security';
+import { editableBytes } from '@corral/text';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
-import { decodeFile } from '../../lib/user-input.ts';
 import { passwordIn } from '../../lib/values.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { writeAtomically } from '../../lib/atomic-file.ts';
@@ -52,11 +52,14 @@ export function registerUsers(program: Command, context: Context): void {
   examples(users, 'users add bob', 'users add app --password-env APP_PASSWORD', 'users ls', 'users rm bob');
 }
 
+/** One character per byte of its UTF-8. */
+const asBytes = (text: string | Uint8Array): string => Buffer.from(text).toString('latin1');
+
 /** Replaces or removes the user's line, and preserves comments. */
 async function replaceUser(file: string, name: string, line: string): Promise<void> {
-  const before = existsSync(file) ? (decodeFile(file, readFileSync(file)).match(/[^\r\n]+/g) ?? []) : [];
-  const others = before.filter((other) => !trim(other).startsWith(`${name}:`));
-  const text = [...others, line].join('\n');
+  const before = existsSync(file) ? (asBytes(editableBytes(readFileSync(file))).match(/[^\r\n]+/g) ?? []) : [];
+  const others = before.filter((other) => !trim(other).startsWith(asBytes(`${name}:`)));
+  const text = [...others, asBytes(line)].join('\n');
   // A server takes an empty file for an unfinished save, and would close no connection.
-  await writeAtomically(file, trim(text) === '' ? '# SASL users\n' : text, { mode: 0o600 });
+  await writeAtomically(file, Buffer.from(trim(text) === '' ? '# SASL users\n' : text, 'latin1'), { mode: 0o600 });
 }

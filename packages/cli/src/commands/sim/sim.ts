@@ -15,6 +15,7 @@ import {
   reportShrunk,
 } from '@corral/sim';
 import type { SeedOptions } from '@corral/sim';
+import { parseCommented } from '@corral/text';
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -24,7 +25,6 @@ import { diagramPage } from '../../diagram/page.ts';
 import { scenarioDiagram, stepsMax } from '../../diagram/scenario.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { playLab } from './lab.ts';
-import { parseCommented } from '../../lib/user-input.ts';
 import { examples } from '../../lib/verb.ts';
 import { writeAtomically } from '../../lib/atomic-file.ts';
 

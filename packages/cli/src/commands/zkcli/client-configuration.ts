@@ -2,7 +2,7 @@
 
 import type { ConnectionOptions } from 'node:tls';
 import { ShellError } from '@corral/shell';
-import { EncodingError, decodeText } from '@corral/text';
+import { decodeCommented } from '@corral/text';
 import { binDirOf } from '../../installation/files.ts';
 import { readInstallation } from '../../installation/installation.ts';
 import type { Installation } from '../../installation/installation.ts';
@@ -47,13 +47,12 @@ export async function clientTls(
   const { ConfigError } = await import('@corral/config');
   const { javaClientTls } = await import('@corral/security');
   try {
-    const file = path === undefined ? '' : decodeText(path, await context.readFile(path), 'latin1');
+    const file = path === undefined ? '' : decodeCommented(await context.readFile(path));
     // The other variables also configure the server, so their key stores do not suggest that this client wants TLS.
     const isDecided = propertiesOf(all).has('zookeeper.client.secure') || /^\s*zookeeper\.client\.secure/m.test(file);
     const used = all.filter(({ where }) => isDecided || where.startsWith('CLIENT_JVMFLAGS'));
-    return javaClientTls([...used.map(({ text }) => text.slice(2).replaceAll('\\', '\\\\')), file].join('\n'));
+    return javaClientTls(file, used.map(({ text }) => text.slice(2).replaceAll('\\', '\\\\')).join('\n'));
   } catch (error) {
-    if (error instanceof EncodingError) throw new ShellError(error.message);
     if (!(error instanceof ConfigError)) throw error;
     const where = [...new Set(all.map((option) => option.where)), ...(path === undefined ? [] : [path])].join(', ');
     throw new ShellError(error.problems.map((problem) => `${where}: ${problem.replace(/^-D\S+ /, '')}`).join('\n'));

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { digestMd5 } from '@corral/client';
 import type { SaslMechanism } from '@corral/client';
 import { trim } from '@corral/protocol';
-import { decodeText } from '@corral/text';
+import { decodeCommented, decodeFile } from '@corral/text';
 import type { Installation } from '../../installation/installation.ts';
 import { propertiesOf } from '../../installation/java-options.ts';
 import type { Context, Env } from '../../lib/context.ts';
@@ -25,7 +25,7 @@ export async function jaasLogin(
 ): Promise<JaasLogin> {
   const system = propertiesOf(applied);
   if (!system.has('java.security.auth.login.config')) return imageLogin(env);
-  const file = path === undefined ? '' : decodeText(path, await context.readFile(path), 'latin1');
+  const file = path === undefined ? '' : decodeCommented(await context.readFile(path));
   const { javaClientLogin } = await import('@corral/security');
   try {
     const login = javaClientLogin(system, file);
@@ -41,7 +41,7 @@ export async function jaasLogin(
 function imageLogin(env: Env): JaasLogin {
   const valueOf = (name: string): string | undefined => {
     const file = env[`${name}_FILE`];
-    return file ? trim(decodeText(file, readFileSync(file))) : env[name];
+    return file ? trim(decodeFile(file, readFileSync(file))) : env[name];
   };
   if (!/^(1|yes|true)$/i.test(valueOf('ZOO_ENABLE_AUTH') ?? '')) return {};
   const [username, password] = ['ZOO_CLIENT_USER', 'ZOO_CLIENT_PASSWORD'].map(valueOf);

@@ -2,7 +2,9 @@
 
 import { limits } from '@corral/protocol';
 import { utf8 } from '@corral/shell';
-import { parseExport } from '@corral/shell/export-format';
+import { parseExport, textsOf } from '@corral/shell/export-format';
+import type { Export, NodeJson } from '@corral/shell/export-format';
+import { EncodingError, parseCommented } from '@corral/text';
 import { formatBytes } from '../../format.ts';
 import { t } from '../../strings/transfer.ts';
 
@@ -14,22 +16,18 @@ function checkSize(bytes: number, max: number): void {
   if (bytes > max) throw new Error(t.tooLarge(formatBytes(max)));
 }
 
-function decode(bytes: Uint8Array): string {
-  const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8';
-  try {
-    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    return text.includes('\n') ? text : text.replaceAll('\r', '\n');
-  } catch (cause) {
-    throw new Error(t.notText, { cause });
-  }
-}
+const parse = (text: string): Promise<Export<NodeJson>> =>
+  parseExport(text, {
+    nodeOf: (node) => ({ ...node, ctime: undefined }),
+    checkDataLength: (length) => checkSize(length, limits.importBytesMax),
+  });
 
 /** Reads an export, and returns its nodes in the form that the API takes. */
 export async function readExport(file: Blob): Promise<{ root: string; count: number; nodes: string }> {
   checkSize(file.size, fileBytesMax);
-  const { root, nodes } = await parseExport(decode(new Uint8Array(await file.arrayBuffer())), {
-    nodeOf: (node) => ({ ...node, ctime: undefined }),
-    checkDataLength: (length) => checkSize(length, limits.importBytesMax),
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const { root, nodes } = await parseCommented('', bytes, parse, textsOf).catch((cause: unknown) => {
+    throw cause instanceof EncodingError ? new Error(t.notText(cause.line), { cause }) : cause;
   });
   const lines = nodes.map((node) => JSON.stringify(node)).join('\n');
   checkSize(utf8(JSON.stringify(lines)).length, limits.importBytesMax);

@@ -5,7 +5,6 @@ import { loadConfig } from '@corral/config';
 import { parseEnsembleConfig } from '@corral/protocol';
 import { loadClientUsers, ownCredentials, readUsersFile, usersFileLine } from '@corral/security';
 import { DynamicConfig } from '@corral/storage';
-import { decodeText } from '@corral/text';
 import { afterAll, describe, expect, it } from 'vitest';
 
 const root = mkdtempSync(join(tmpdir(), 'corral-text-'));
@@ -45,12 +44,29 @@ describe.each(encodings)('%s', (_, encode) => {
   });
 });
 
-it.each([...encodings, ['Latin-1', latin1] as const])('a zoo.cfg in %s survives a reconfiguration', (_, encode) => {
-  const member = 'server.1=127.0.0.1:2:3';
+const member = 'server.1=127.0.0.1:2:3';
+
+it.each(encodings)('a zoo.cfg in %s survives a reconfiguration', (_, encode) => {
   const file = fileWith(encode(`${member}\ndataDir=données\nclientPort=1\n`));
   expect(configOf(file).dataDir).toBe(join(root, 'données'));
   new DynamicConfig(file, 1).write('active', parseEnsembleConfig(member));
-  expect(decodeText(file, readFileSync(file), 'latin1')).toMatch(/^dataDir=données\nclientPort=1\ndynamicConfigFile=/);
+  expect(readFileSync(file, 'utf8')).toMatch(/^dataDir=données\nclientPort=1\ndynamicConfigFile=/);
+});
+
+it('a comment in another encoding keeps its bytes in a reconfiguration', () => {
+  const file = fileWith(latin1(`# é\n${member}\ndataDir=donn\\u00e9es\nclientPort=1\n`));
+  expect(configOf(file).dataDir).toBe(join(root, 'données'));
+  new DynamicConfig(file, 1).write('active', parseEnsembleConfig(member));
+  expect(readFileSync(file, 'latin1')).toMatch(/^# é\ndataDir=donn\\u00e9es\n/);
+});
+
+it.each([
+  ['a value in Latin-1', latin1('! é\nclientPort=1\ndataDir=é'), 3],
+  ['an unknown key in Latin-1', latin1('é=1'), 1],
+  ['a continued line that looks like a comment', latin1('dataDir=a\\\n#é'), 1],
+  ['UTF-16 without a mark', Buffer.from('# a\ndataDir=a', 'utf16le'), 2],
+])('a zoo.cfg is refused for %s', (_, bytes, line) => {
+  expect(() => configOf(fileWith(bytes))).toThrow(`file:${line}: not UTF-8 text; save the file as UTF-8`);
 });
 
 it.each([
@@ -61,18 +77,12 @@ it.each([
   expect(() => configOf('--data-dir', name)).toThrow('another encoding');
 });
 
-it('another encoding is tolerated in comments, and refused in names', () => {
-  expect(decodeText('f', Buffer.concat([latin1('#é\n'), Buffer.from('a=é')]), 'latin1')).toBe('#é\na=é');
-  expect(jaasUsers(Buffer.concat([latin1('//é\n'), Buffer.from(jaas)])).size).toBe(1);
-  expect(() => jaasUsers(latin1(jaas))).toThrow('not valid UTF-8');
-  expect(() => readUsersFile(fileWith(latin1(users)))).toThrow('file:2: is not valid UTF-8');
+it('another encoding is tolerated in comments, and refused in names and passwords', () => {
+  expect(jaasUsers(Buffer.concat([latin1('//é\n/* é */'), Buffer.from(jaas)])).size).toBe(1);
+  expect(() => jaasUsers(latin1(jaas))).toThrow(/file:2:\d+: not UTF-8/);
+  expect(() => jaasUsers(Buffer.from('Server {};', 'utf16le'))).toThrow(/file:1:\d+: not UTF-8/);
+  expect(readUsersFile(fileWith(Buffer.concat([latin1('#é\n'), Buffer.from(users)]))).size).toBe(1);
+  expect(() => readUsersFile(fileWith(latin1(users)))).toThrow('file:2: not UTF-8');
+  const config = configOf('-Dssl.keyStore.location=k', `-Dssl.keyStore.passwordPath=${fileWith(latin1('é'))}`);
+  expect(() => ownCredentials(config)).toThrow('file:1: not UTF-8');
 });
-
-it.each([
-  ['610ae9', 'line 2'],
-  ['61006200', 'UTF-16 without'],
-  ['fffe000061000000', 'UTF-32'],
-  ['fffe61', 'UTF-16LE'],
-])('the bytes %s are refused: %s', (hex, cause) =>
-  expect(() => decodeText('f', Buffer.from(hex, 'hex'))).toThrow(cause),
-);
