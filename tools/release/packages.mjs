@@ -42,7 +42,12 @@ export const fileOf = (entry) => (entry === '.' ? 'index' : entry.slice(2));
 export const packageOf = (specifier) => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 
 /** Small libraries that are bundled like our own code. Jest cannot require an ES module, and each file delays every start. */
-export const inlinedLibraries = ['@exodus/bytes', 'fastest-levenshtein'];
+export const inlinedLibraries = [
+  '@exodus/bytes',
+  'fast-string-truncated-width',
+  'fast-string-width',
+  'fastest-levenshtein',
+];
 
 /**
  * Whether an import is bundled.

@@ -34,7 +34,7 @@ export { refusalProbe } from './logging/refusal-log.ts';
 export { MetricsHistory, metricsFeed, readingOf } from './metrics/history.ts';
 export { memberProbe } from './metrics/member-metrics.ts';
 export { clientsMax } from './metrics/process-gauges.ts';
-export { prefersProtobuf, prometheusProtobuf, protobufContentType } from './metrics/protobuf-format.ts';
+export { prometheusProtobuf, protobufContentType } from './metrics/protobuf-format.ts';
 export { Metrics } from './metrics/registry.ts';
 export { requestLatency, requestProbe } from './metrics/replica-metrics.ts';
 export type { Names } from './metrics/source.ts';

@@ -2,18 +2,6 @@
 
 import { BlockList, isIP } from 'node:net';
 
-export function isLoopbackAddress(host: string): boolean {
-  const bare = host.toLowerCase().replace(/^::ffff:/, '');
-  return bare === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(bare);
-}
-
-/** The sidecar of Istio forwards every remote connection from this address. Its IPv6 address, ::6, is not loopback. */
-const sidecar = /^(::ffff:)?127\.0\.0\.6$/i;
-
-/** A loopback caller gets local privileges, unless admin.trustLoopback is off or the address is Istio's sidecar. */
-export const isLocalCaller = (address: string, { trustsLoopback }: { readonly trustsLoopback: boolean }): boolean =>
-  trustsLoopback && isLoopbackAddress(address) && !sidecar.test(address);
-
 /** `any`, or the addresses and subnets that are allowed in addition to those of the members. */
 export type AllowedPeers = 'any' | readonly string[];
 
@@ -46,4 +34,12 @@ export function contains(list: BlockList, address: string): boolean {
 
 const loopback = blockListOf(['127.0.0.0/8', '::1']);
 
-export const isLoopback = (address: string): boolean => contains(loopback, address);
+/** The sidecar of Istio forwards every remote connection from this address. Its IPv6 address, ::6, is not loopback. */
+const sidecar = blockListOf(['127.0.0.6']);
+
+/** False for a host name. */
+export const isLoopbackAddress = (host: string): boolean => isIP(host) !== 0 && contains(loopback, host);
+
+/** A loopback caller gets local privileges, unless admin.trustLoopback is off or the address is Istio's sidecar. */
+export const isLocalCaller = (address: string, { trustsLoopback }: { readonly trustsLoopback: boolean }): boolean =>
+  trustsLoopback && isLoopbackAddress(address) && !contains(sidecar, address);

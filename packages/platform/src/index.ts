@@ -1,6 +1,6 @@
 // What the other packages need from Node and the system: the differences of Linux, macOS and Windows, timers, the log.
 
-export { blockListOf, contains, isAddressOrSubnet, isLocalCaller, isLoopback, isLoopbackAddress } from './addresses.ts';
+export { blockListOf, contains, isAddressOrSubnet, isLocalCaller, isLoopbackAddress } from './addresses.ts';
 export type { AllowedPeers } from './addresses.ts';
 export { explainFileError } from './file-errors.ts';
 export { freeMemory } from './free-memory.ts';

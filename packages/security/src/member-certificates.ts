@@ -2,7 +2,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { isLoopback } from '@corral/platform';
+import { isLoopbackAddress } from '@corral/platform';
 import { systemNames } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
 import type { Tls, TlsContext } from './tls-context.ts';
@@ -25,7 +25,7 @@ function matchesByAddress(certificate: X509Certificate, host: string): boolean {
   if (isIP(host) === 0) return addressesOf(host).some((address) => namesHost(certificate, address));
   return namesOf(certificate)
     .flatMap(addressesOf)
-    .some((address) => address === host || [address, host].every(isLoopback));
+    .some((address) => address === host || [address, host].every(isLoopbackAddress));
 }
 
 /**

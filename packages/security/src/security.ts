@@ -14,7 +14,7 @@ import {
 } from '@corral/config';
 import type { Config, LoadedConfig, TlsSettings } from '@corral/config';
 import type { Credentials } from '@corral/kerberos';
-import { isLoopback } from '@corral/platform';
+import { isLoopbackAddress } from '@corral/platform';
 import type { Logger } from '@corral/platform';
 import { saslServices, systemNames } from '@corral/protocol';
 import type { Member, SaslAcceptor } from '@corral/protocol';
@@ -202,7 +202,9 @@ export class Security {
     const { config, ensemble } = this.#loaded;
     if (ensemble === undefined || authenticatesMembers(config)) return false;
     const addresses = [...ensemble.config.members.values()].flatMap((member) => member.addresses);
-    return config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopback(host));
+    return (
+      config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopbackAddress(host))
+    );
   }
 
   /** The subset of `warnings` that prevents this member from joining the ensemble. */

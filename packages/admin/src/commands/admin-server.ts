@@ -8,7 +8,6 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { adminAcceptsClients } from '@corral/config';
 import {
   isPrometheusProvider,
-  prefersProtobuf,
   prometheusContentType,
   prometheusProtobuf,
   prometheusText,
@@ -16,6 +15,7 @@ import {
   tryToBind,
 } from '@corral/member';
 import type { AdminListener, BindOptions, ServerStatus } from '@corral/member';
+import { namesHtml, prefersProtobuf } from '../common/accept.ts';
 import { AdminSockets } from './admin-sockets.ts';
 import { namesWithoutLogin } from './caller-names.ts';
 import { callerOf } from './command-callers.ts';
@@ -177,7 +177,7 @@ export async function buildAdminApp(facts: ServerStatus, options: AdminOptions =
   const hasConsole = facts.config.consoleMode !== 'off';
   const pages = [...(hasConsole ? [consolePath] : []), base, '/metrics', '/livez', '/readyz'];
   app.get('/', (request, reply) =>
-    hasConsole && request.headers.accept?.includes('text/html') === true
+    hasConsole && namesHtml(request.headers)
       ? reply.redirect(linkTo(consolePath, request))
       : reply.type('text/html; charset=utf-8').send(linkPage('', pages, request)),
   );
@@ -198,7 +198,7 @@ function serveMetrics(app: FastifyInstance, facts: ServerStatus, identify: (requ
     app.get(path, (request, reply) => {
       const names = namesWithoutLogin(facts, identify(request), 'mntr');
       void reply.header('vary', 'accept');
-      if (prefersProtobuf(request.headers.accept))
+      if (prefersProtobuf(request.headers))
         return reply.type(protobufContentType).send(prometheusProtobuf(facts, names));
       return reply.type(prometheusContentType).send(prometheusText(facts, names));
     });

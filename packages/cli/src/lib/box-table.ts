@@ -1,34 +1,14 @@
-// Renders `-o table`. cli-table3 is used only to measure wide characters: its layout takes quadratic time.
+// Renders `-o table`. The libraries for tables take quadratic time.
 
-import { stripVTControlCharacters } from 'node:util';
-import Table from 'cli-table3';
-
-/** Terminal columns taken up by the borders and padding of one table cell. */
-const frameWidth = 4;
-
-/** Matches one glyph: a flag emoji, or a code point with its marks, modifiers and joined characters. */
-const glyphs = /\p{RI}{2}|.(?:\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d.)*/gsu;
-
-/** The width of a text in terminal columns. Measuring is slow, so `known` caches the width of each glyph. */
-function widthOf(text: string, known: Map<string, number>): number {
-  if (!/[^ -~]/.test(text)) return text.length;
-  let width = 0;
-  for (const glyph of stripVTControlCharacters(text).match(glyphs) ?? []) {
-    if (!known.has(glyph))
-      known.set(glyph, new Table({ head: [glyph], style: { head: [], border: [] } }).width - frameWidth);
-    width += known.get(glyph)!;
-  }
-  return width;
-}
+import { widthOf } from './width.ts';
 
 /** All rows have the same number of cells. A cell may have several lines. */
 export function boxTable(rows: readonly (readonly string[])[]): string {
   const widths: number[] = [];
-  const glyphWidths = new Map<string, number>();
   const measured = rows.map((row) =>
     row.map((cell, column) =>
       cell.split('\n').map((text) => {
-        const width = widthOf(text, glyphWidths);
+        const width = widthOf(text);
         widths[column] = Math.max(widths[column] ?? 0, width);
         return { text, width };
       }),

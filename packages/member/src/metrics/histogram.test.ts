@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram, classicBounds } from './histogram.ts';
-import { prefersProtobuf, prometheusProtobuf } from './protobuf-format.ts';
+import { prometheusProtobuf } from './protobuf-format.ts';
 import { prometheusText } from './text-format.ts';
 import { allNames } from '../status/shown-names.ts';
 import { fakeStatus } from '../status/testing/fake-status.ts';
@@ -70,14 +70,5 @@ describe('/metrics', () => {
     );
     // Buckets -8, -7 and 8 hold 3, 1 and 2: spans (-8, 2) and (14, 1), deltas 3, -2, 1. Signed numbers are zigzag-coded.
     expect(bytes.toString('hex')).toContain('6204080f1002' + '6204081c1001' + '6806' + '6803' + '6802');
-  });
-
-  it('is protobuf only for a scraper that prefers it', () => {
-    const protobuf = 'application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited';
-    const text = 'text/plain;version=0.0.4;q=0.5,*/*;q=0.1';
-    for (const accept of [protobuf, `${protobuf},${text}`, `${protobuf};q=0.6, ${text}`])
-      expect(prefersProtobuf(accept), accept).toBe(true);
-    for (const accept of [undefined, '*/*', text, `${text},${protobuf};q=0.2`, `${protobuf};q=0`, `${protobuf};q=x`])
-      expect(prefersProtobuf(accept), accept).toBe(false);
   });
 });

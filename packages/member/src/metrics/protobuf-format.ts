@@ -11,15 +11,6 @@ import type { Sample } from './text-format.ts';
 export const protobufContentType =
   'application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited';
 
-/** True if the Accept header prefers protobuf to text, as Prometheus does when it scrapes native histograms. */
-export function prefersProtobuf(accept = ''): boolean {
-  const offers = accept.split(',').map((offer) => offer.replace(/\s/g, '').split(';'));
-  const weight = (isIt: (offer: string[]) => boolean): number =>
-    Math.max(0, ...offers.filter(isIt).map((offer) => Number(offer.find((p) => p.startsWith('q='))?.slice(2) ?? 1)));
-  const protobuf = weight((offer) => protobufContentType.split('; ').every((part) => offer.includes(part)));
-  return protobuf > 0 && protobuf >= weight(([type]) => type === 'text/plain');
-}
-
 type Bytes = number[];
 
 function varint(value: number): Bytes {

@@ -5,7 +5,7 @@
 
 import { isIP } from 'node:net';
 import type { BlockList } from 'node:net';
-import { blockListOf, contains, isLocalCaller, isLoopback } from '@corral/platform';
+import { blockListOf, contains, isLocalCaller, isLoopbackAddress } from '@corral/platform';
 import type { AllowedPeers } from '@corral/platform';
 import { systemNames } from '@corral/protocol';
 import type { NameAnswer, NameResolver } from '@corral/protocol';
@@ -115,7 +115,7 @@ export class PeerAllowlist {
  */
 const matchesSource = (addresses: readonly string[], address: string): boolean =>
   contains(blockListOf(addresses), address) ||
-  (addresses.some(isLoopback) && isLocalCaller(address, { trustsLoopback: true }));
+  (addresses.some(isLoopbackAddress) && isLocalCaller(address, { trustsLoopback: true }));
 
 /**
  * True if any of the hosts resolves to the address. If a lookup fails, the last known address counts only for

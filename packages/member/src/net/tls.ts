@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect } from 'node:tls';
 import type { PeerCertificate, SecureContextOptions } from 'node:tls';
-import { isLoopback, timeShare } from '@corral/platform';
+import { isLoopbackAddress, timeShare } from '@corral/platform';
 import { withLazyIssuers } from '@corral/protocol';
 import { chainOf, hostsOf, namesHost, namesOf, subjectOf } from '@corral/security';
 import type { Chain, Tls } from '@corral/security';
@@ -99,7 +99,7 @@ const hasLists = ({ crl = [] }: SecureContextOptions): boolean => [crl].flat().l
 
 async function isProbe(socket: TLSSocket, der: Buffer, { firstByteMs }: Tls): Promise<boolean> {
   const { remoteAddress = '', localAddress } = socket;
-  if (remoteAddress !== localAddress && !isLoopback(remoteAddress)) return false;
+  if (remoteAddress !== localAddress && !isLoopbackAddress(remoteAddress)) return false;
   if (!der.equals((socket.getCertificate() as PeerCertificate).raw)) return false;
   return Buffer.from(await firstBytes(socket, firstByteMs)).toString() === 'srvr';
 }

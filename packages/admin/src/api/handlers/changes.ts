@@ -2,6 +2,7 @@
 
 import { Readable } from 'node:stream';
 import { ProblemError } from '@corral/api';
+import { prefersEventStream } from '../../common/accept.ts';
 import { endingText } from '../changes/events.ts';
 import { Pages } from '../changes/pages.ts';
 import { startOf } from '../changes/start.ts';
@@ -20,7 +21,7 @@ export function changeHandlers() {
     'GET /changes': async ({ query }, call) => {
       const { reply, signal, host } = call;
       const { path, follow } = query;
-      const { accept, 'last-event-id': resumed } = reply.request.headers;
+      const { 'last-event-id': resumed } = reply.request.headers;
       const access = new PastAccess(call, path);
       if (!access.refresh()) throw new ProblemError('NoAuth', `this caller may not read ${path}`, { path });
       const { tree } = host.engine.inspect();
@@ -32,7 +33,7 @@ export function changeHandlers() {
       signal.addEventListener('abort', () => accounts.delete(call));
       pages.open(path, signal);
       const start = await startOf(String(resumed ?? '') || query.after, follow, call);
-      const format = query.format ?? (accept?.includes('text/event-stream') === true ? 'sse' : 'ndjson');
+      const format = query.format ?? (prefersEventStream(reply.request.headers) ? 'sse' : 'ndjson');
       if (format === 'ndjson') reply.type('application/x-ndjson');
       reply.header('x-accel-buffering', 'no'); // for nginx
       if ('type' in start) return Readable.from(endingText(format, start), { objectMode: false });

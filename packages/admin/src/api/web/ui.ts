@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { getAsset, isSea } from 'node:sea';
+import { acceptsEncoding } from '../../common/accept.ts';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { consolePath, linkTo } from '../../common/links.ts';
 
@@ -73,8 +74,7 @@ const read = async (directory: URL, name: string): Promise<Buffer> =>
   isSea() ? Buffer.from(getAsset(`ui/${name}`)) : readFile(new URL(name, directory));
 
 async function load(directory: URL, name: string, { headers }: FastifyRequest): Promise<LoadedFile | undefined> {
-  const accepted = (headers['accept-encoding'] ?? '').split(',').filter((entry) => !/;\s*q=0(\.0*)?\s*$/.test(entry));
-  const usable = encodings.filter(([encoding]) => accepted.some((entry) => entry.split(';')[0].trim() === encoding));
+  const usable = encodings.filter(([encoding]) => acceptsEncoding(headers, encoding));
   for (const [encoding, suffix] of [...usable, [undefined, ''] as const]) {
     const bytes = await read(directory, name + suffix).catch(() => undefined);
     if (bytes !== undefined) return { name, bytes, encoding };
