@@ -40,17 +40,6 @@ export function javaClientTls(text: string, system = ''): ConnectionOptions | un
   return clientOptionsOf(settings);
 }
 
-/** The Kerberos login that these properties select in a JAAS file; undefined if there is none. Throws ConfigError. */
-export function javaClientKerberos(
-  text: string,
-):
-  | Partial<Record<'principal' | 'keytab' | 'ticketCache' | 'servicePrincipal' | 'configFile', string | undefined>>
-  | undefined {
-  const properties = withoutEmpty([...propertiesOf(text)]);
-  const login = clientSection(properties)?.kerberos;
-  return login && { ...login, ...serviceOf(properties) };
-}
-
 /** How a Java client logs in with Kerberos. */
 export interface JavaKerberosLogin {
   /** The first that yields a ticket is used. */

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { tlsSettingsOf } from '@corral/config';
 import { loadFile } from '../../config/src/testing/loading.ts';
 import { suiteDir } from '../../platform/src/testing/temp-dirs.ts';
-import { readKeyPair } from './stores.ts';
+import { readKeyPairs } from './stores.ts';
 import { loadTlsContext } from './tls-context.ts';
 import type { TlsContext } from './tls-context.ts';
 import { namesHost } from './x509.ts';
@@ -76,8 +76,8 @@ it.each([
   '%s opens with its password only',
   (name, password) => {
     const file = fileURLToPath(new URL(`../../test-data/stores/${name}`, import.meta.url));
-    expect(readKeyPair({ file, password }).chain[0].subject).toBe('CN=zk');
-    expect(() => readKeyPair({ file, password: 'other' })).toThrow('the password is wrong');
+    expect(readKeyPairs({ file, password })[0].chain[0].subject).toBe('CN=zk');
+    expect(() => readKeyPairs({ file, password: 'other' })).toThrow('the password is wrong');
   },
   60_000,
 );
@@ -85,5 +85,5 @@ it.each([
 it('another format is not blamed on the password', async () => {
   const file = join(dir, 'der');
   writeFileSync(file, new X509Certificate(await issued('zk', 1)).raw);
-  expect(() => readKeyPair({ file })).toThrow('unsupported format (the file is DER, but not PKCS12');
+  expect(() => readKeyPairs({ file })).toThrow('unsupported format (the file is DER, but not PKCS12');
 });

@@ -32,11 +32,6 @@ export function readTrusted(store: StoreFile): readonly X509Certificate[] {
   return trusted.length > 0 ? trusted : certificates;
 }
 
-/** The key whose certificate expires last. Throws ConfigError. */
-export function readKeyPair(store: StoreFile): KeyPair {
-  return readKeyPairs(store)[0];
-}
-
 /** All key pairs of a store, at least one: latest expiry first, and those that are not yet valid last. */
 export function readKeyPairs(store: StoreFile): KeyPair[] {
   const { certificates, keys: readKeys } = open(store);

@@ -5,7 +5,7 @@ import { loadConfig, treeCapacity } from '@corral/config';
 import { RestoredState, TreeMeter, recover } from '@corral/core';
 import { NodeFiles } from '@corral/storage';
 import { expect, test } from 'vitest';
-import { reviewTree, reviewTreeSize } from './doctor-tree.ts';
+import { reviewMeasured, reviewTreeSize } from './doctor-tree.ts';
 
 const golden = fileURLToPath(new URL('../../../storage/test-data/golden', import.meta.url));
 const directories = readdirSync(golden, { recursive: true, encoding: 'utf8' }).filter((name) =>
@@ -20,17 +20,17 @@ test.each(directories)('the meter agrees with the loaded tree of %s', (name) => 
   expect(meter.sizeBytes).toBe(tree.sizeBytes);
 });
 
-const review = (dir: string, ...argv: string[]) =>
-  reviewTree(loadConfig({ argv: ['--data-dir', dir, ...argv], env: {}, cwd: golden }));
+const review = (bytes: number, ...argv: string[]) =>
+  reviewMeasured(loadConfig({ argv: ['--data-dir', 'absent', ...argv], env: {}, cwd: golden }), bytes);
 
 test('a tree above its limit is a problem, which the advised setting ends', () => {
-  const dir = 'apache-3.9.5-standalone';
-  const [{ level, text }] = review(dir, '-DtreeBytesMax=1000');
+  const bytes = 50_000;
+  const [{ level, text }] = review(bytes, '-DtreeBytesMax=1000');
   expect(level).toBe('problem');
   for (const line of [/treeBytesMax=\d+/.exec(text)![0], 'treeBytesMax=0'])
-    expect(review(dir, `-D${line}`)).toMatchObject([{ level: 'ok' }]);
-  expect(review(dir)[0].text).toMatch(/assuming the .* of memory here/);
-  expect(review('absent')).toEqual([]);
+    expect(review(bytes, `-D${line}`)).toMatchObject([{ level: 'ok' }]);
+  expect(review(bytes)[0].text).toMatch(/assuming the .* of memory here/);
+  expect(review(0)).toEqual([]);
 });
 
 test.each([1e6, 160e6, 900e6, 20e9])('the advised memory has room for %i bytes', (bytes) => {

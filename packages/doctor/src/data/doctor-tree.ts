@@ -6,7 +6,6 @@ import { RecoveryRefused, logFilesIn, recover } from '@corral/core';
 import type { TreeMeter } from '@corral/core';
 import { byteText } from '@corral/protocol';
 import { NodeFiles, errorCode } from '@corral/storage';
-import { directoriesOf } from './doctor.ts';
 import type { Diagnosis, Finding } from './doctor.ts';
 import { TooLarge, newMeter } from './outline-state.ts';
 
@@ -80,24 +79,13 @@ const limitOf = ({ config, sources, ensemble }: LoadedConfig): [Kind, number | u
 /** Compares the size of a configuration's tree with its limit. */
 export const reviewMeasured = (loaded: LoadedConfig, bytes: number): Verdict[] => reviewSize(bytes, ...limitOf(loaded));
 
-function reviewFiles(
-  dirs: Pick<Diagnosis, 'snapDir' | 'logDir'>,
-  kind: Kind,
-  treeBytesMax?: number,
-  isStrict = false,
-): Verdict[] {
+function reviewFiles(dirs: Pick<Diagnosis, 'snapDir' | 'logDir'>, kind: Kind): Verdict[] {
   const first = measure(dirs);
   // A new snapshot or a purge may have come in between.
-  const { bytes, failure, isUnknown = false } = first.isUnknown === true ? measure(dirs) : first;
-  const found = reviewSize(bytes, kind, treeBytesMax);
-  const level = isStrict && isUnknown && treeBytesMax !== 0 ? 'problem' : 'note';
-  if (failure !== undefined) found.push({ level, text: `the tree was not measured to its end: ${failure}` });
+  const { bytes, failure } = first.isUnknown === true ? measure(dirs) : first;
+  const found = reviewSize(bytes, kind);
+  if (failure !== undefined) found.push({ level: 'note', text: `the tree was not measured to its end: ${failure}` });
   return found;
-}
-
-/** Checks the size of a configuration's tree. Its server may be running. With `isStrict`, an unknown size is a problem. */
-export function reviewTree(loaded: LoadedConfig, isStrict = false): Verdict[] {
-  return reviewFiles(directoriesOf(loaded.config), ...limitOf(loaded), isStrict);
 }
 
 /** Reports the size of the tree, and the limit that a server would have with the memory of this process. */

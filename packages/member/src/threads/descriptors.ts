@@ -24,11 +24,6 @@ export class Descriptors {
   /** How many more sockets may close before `sweep` runs. Grows with the cost of the last sweep, to amortize it. */
   #untilSweep = sweepEveryMin;
 
-  /** Number of handles that wait to be closed. */
-  get spentCount(): number {
-    return [...this.#spent.values()].reduce((count, handles) => count + handles.length, 0);
-  }
-
   /** Takes the descriptor from a handle that is not reading. Call `closed` once its new owner has closed it. */
   detach(handle: Handle): { readonly fd: number; readonly closed: () => void } {
     const { fd } = handle;

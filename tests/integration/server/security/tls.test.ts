@@ -13,7 +13,7 @@ import { errorCodes } from '@corral/protocol';
 import { Security, subjectOf } from '@corral/security';
 import * as fc from 'fast-check';
 import { assert, describe, expect, it, vi } from 'vitest';
-import { readKeyPair } from '../../../../packages/security/src/stores.ts';
+import { readKeyPairs } from '../../../../packages/security/src/stores.ts';
 import { until } from '../../../harness/wait.ts';
 import { WireClient } from '../wire.ts';
 import * as f from './fixtures.ts';
@@ -146,7 +146,7 @@ describe('an attacker', () => {
 describe('stores', () => {
   const passwords = { 'ssl.keyStore.password': 'changeit', 'ssl.trustStore.password': 'changeit' };
   const credentialsIn = (name: string) => {
-    const { pem, chain } = readKeyPair({ file: f.javaStore(name), password: 'changeit' });
+    const { pem, chain } = readKeyPairs({ file: f.javaStore(name), password: 'changeit' })[0];
     return { ...pem, ca: String(chain.at(-1)), chain };
   };
 
@@ -205,7 +205,7 @@ describe('stores', () => {
   it.each(['ec.jks', 'legacy.p12'])('%s, truncated anywhere, is refused with a clear error', (name) => {
     const bytes = readFileSync(f.javaStore(name));
     for (let length = 0; length < bytes.length; length += 23)
-      expect(() => readKeyPair({ file: f.fileWith(bytes.subarray(0, length)), password: 'changeit' })).toThrow(
+      expect(() => readKeyPairs({ file: f.fileWith(bytes.subarray(0, length)), password: 'changeit' })).toThrow(
         ConfigError,
       );
   });
