@@ -1,8 +1,5 @@
 // Helpers for znode paths.
 
-/** The path of a child. */
-export const joined = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
-
 /** The paths from the root down to a node: `/`, `/a`, `/a/b`. */
 export function lineage(path: string): string[] {
   const ends = [...path.matchAll(/\/[^/]+/g)].map(({ index, 0: part }) => index + part.length);

@@ -32,6 +32,7 @@ export {
   absolutePath,
   baseName,
   below,
+  childPath,
   isUndeletable,
   isValidPath,
   parentPath,

@@ -4,7 +4,7 @@
 // The search is reliable: it starts with `sync`, because the new server may lag, and servers reject requests from an
 // old connection once the session has moved. If the create fails as ambiguous, the node is deleted in the background.
 
-import { baseName, parentPath } from '@corral/protocol';
+import { baseName, childPath, parentPath } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { SubmitOptions } from '../connection/call-options.ts';
 import { toNames, toStat } from '../data/results.ts';
@@ -35,7 +35,6 @@ const deniedRetryMs = 1000;
 
 /** The node name prefix that identifies one create attempt, as in Curator's protected mode. */
 const markOf = (id: string): string => `_c_${id}-`;
-const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
 export async function createProtected(view: View, path: string, data: DataInput, options: Options): Promise<Created> {
   const limit = sharedTimeout(options, view.clock);

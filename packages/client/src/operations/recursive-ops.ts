@@ -1,6 +1,7 @@
 // Operations that take several requests: put, ensurePath, deleteTree and childrenWithData. Each step can be retried,
 // so they tolerate connection loss and concurrent writes.
 
+import { childPath } from '@corral/protocol';
 import type { CallOptions } from '../connection/call-options.ts';
 import type { Acl, AclName, Data, DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
@@ -123,8 +124,6 @@ export async function childrenWithData(view: View, path: string, given: ReadOpti
     (await inWindows((await getChildren(view, path, options)).children, read)).flat();
   return new Map(entries);
 }
-
-const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
 /** All paths of a tree by depth, topmost first. */
 async function levelsOf(view: View, path: string, options: CallOptions): Promise<string[][]> {

@@ -1,6 +1,7 @@
 // Emulates a persistent watch with one-shot watches, for servers before 3.6. After each event, it reads the node again,
 // which sets the next watch, and compares it with the previous state. Changes between two reads become one event.
 
+import { childPath } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { NodeEventType, OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -105,7 +106,7 @@ export class EmulatedWatch {
       throw error;
     }
     if (!this.#recursive) return;
-    const children = names.map((name) => (path === '/' ? `/${name}` : `${path}/${name}`));
+    const children = names.map((name) => childPath(path, name));
     await Promise.all(children.filter((child) => !this.#seen.has(child)).map((child) => this.#refresh(child, mode)));
   }
 

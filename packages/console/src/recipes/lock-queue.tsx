@@ -1,9 +1,9 @@
 // The holder and the waiters of a lock or election, on the page of its own node.
 
+import { childPath } from '@corral/protocol';
 import { api } from '../api/client.ts';
 import { statsPerPage } from '../api/nodes.ts';
 import { useLive } from '../api/events.ts';
-import { joined } from '../paths.ts';
 import { t } from '../strings/recipes.ts';
 import { useLoad } from '../ui/load.ts';
 import { RecipeCard } from './card.tsx';
@@ -21,7 +21,7 @@ export function LockQueue({ path }: { readonly path: string }) {
       // A child that the user may not read has no `kind`. Assume it is ephemeral, so it stays in the lock's queue.
       const nodes = children
         .filter(({ kind = 'ephemeral' }) => kind === 'ephemeral')
-        .map(({ name, stat }) => ({ path: joined(path, name), stat }));
+        .map(({ name, stat }) => ({ path: childPath(path, name), stat }));
       return recognize(nodes, []).find((one) => one.path === path && hasWaitQueue(one.kind));
     },
     [path],

@@ -1,10 +1,10 @@
 // Reads the present holders and waiters of a recipe. A scan can take minutes, so it only finds the paths.
 
 import type { Match } from '@corral/api';
+import { childPath } from '@corral/protocol';
 import { api } from '../api/client.ts';
 import { nullOn } from '../api/nodes.ts';
 import { mayExist } from '../api/find.ts';
-import { joined } from '../paths.ts';
 import { recognize } from './recognize.ts';
 import type { Recipe, RecipeKind } from './recognize.ts';
 
@@ -49,8 +49,8 @@ export async function readRecipe(recipe: Recipe, count: number, signal: AbortSig
       // A child that the user may not read has no `kind`, but it keeps its place in the queue.
       for (const { name, stat, content, kind = 'ephemeral' } of page.children) {
         if (kind !== 'ephemeral') continue;
-        nodes.push({ path: joined(parent, name), stat });
-        if (content?.encoding === 'utf8' && content.data) data.set(joined(parent, name), content.data);
+        nodes.push({ path: childPath(parent, name), stat });
+        if (content?.encoding === 'utf8' && content.data) data.set(childPath(parent, name), content.data);
       }
       [cursor, listed] = [page.next ?? undefined, listed + page.children.length];
       if (listed >= wanted) unlisted += Math.max(0, page.total - listed);

@@ -1,12 +1,11 @@
 // Finds service registries, and reads their instances.
 
 import type { Child } from '@corral/api';
-import { baseName, parentPath } from '@corral/protocol';
+import { baseName, childPath, parentPath } from '@corral/protocol';
 import { decodeRegistration } from '@corral/recipes/registration';
 import { api } from '../api/client.ts';
 import { nullOn } from '../api/nodes.ts';
 import { find, mayExist } from '../api/find.ts';
-import { joined } from '../paths.ts';
 import { bytesOf } from '../tree/formats.ts';
 
 /** The default roots: of Spring Cloud and Dubbo's applications, and of Dubbo's interfaces. */
@@ -32,7 +31,7 @@ async function namesIn(path: string, signal: AbortSignal): Promise<string[]> {
 /** The services below a default root, including those without instances. */
 export async function listServices(root: (typeof roots)[number], signal: AbortSignal): Promise<string[]> {
   const names = (await mayExist(root, signal)) ? await namesIn(root, signal) : [];
-  if (root === '/services') return names.map((name) => joined(root, name));
+  if (root === '/services') return names.map((name) => childPath(root, name));
   return names.filter((name) => !dubboFolders.has(name)).map((name) => `${root}/${name}/providers`);
 }
 
@@ -61,7 +60,7 @@ export async function readInstances(service: string, cursor: string | undefined,
   const page = await nullOn(api('GET /tree', { query }, signal), 'NoNode');
   const items: Registration[] = [];
   for (const child of page?.children ?? []) {
-    const path = joined(service, child.name);
+    const path = childPath(service, child.name);
     const content = child.content?.truncated
       ? await nullOn(api('GET /node', { query: { path } }, signal), 'NoNode', 'NoAuth')
       : child.content;

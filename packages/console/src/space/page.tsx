@@ -1,12 +1,11 @@
 // The Space page: which subtrees take the most, as a treemap and as a table.
 
 import type { RouteOutput } from '@corral/api';
-import { shortName } from '@corral/protocol';
+import { childPath, shortName } from '@corral/protocol';
 import { hierarchy, treemap } from 'd3-hierarchy';
 import { useRef } from 'preact/hooks';
 import { api, can } from '../api/client.ts';
 import { formatBytes, formatCount } from '../format.ts';
-import { joined } from '../paths.ts';
 import { link, linkWith, route, setParams } from '../router.ts';
 import { Progress } from '../search/progress.tsx';
 import { useScan } from '../search/use-scan.ts';
@@ -127,7 +126,7 @@ function columnsFor(
     {
       title: t.subtree,
       cell: ({ name }) => (
-        <a class="mono wraps" href={linkWith({ path: joined(path, name) })}>
+        <a class="mono wraps" href={linkWith({ path: childPath(path, name) })}>
           <NodeName text={name} />
         </a>
       ),
@@ -155,7 +154,7 @@ function Treemap({ space: { path, children, others }, by }: { readonly space: Sp
   const tiles: Tile[] = children.map((child) => ({
     label: visible(shortName(child.name).slice(0, 200)),
     value: child[by],
-    path: joined(path, child.name),
+    path: childPath(path, child.name),
   }));
   tiles.push({ label: t.others(formatCount(others.children)), value: others[by] });
   const root = hierarchy<Tile>({ label: '', value: 0, children: tiles.filter(({ value }) => value > 0) }).sum(

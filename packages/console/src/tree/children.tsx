@@ -1,12 +1,11 @@
 // The children of a node as a table, with the actions for a selection of them.
 
 import type { Child } from '@corral/api';
-import { isUndeletable, shortName } from '@corral/protocol';
+import { childPath, isUndeletable, shortName } from '@corral/protocol';
 import { useState } from 'preact/hooks';
 import { api, can } from '../api/client.ts';
 import { slowRefreshMs, useLive, useRefresh } from '../api/events.ts';
 import { formatBytes, formatCount } from '../format.ts';
-import { joined } from '../paths.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
 import { Ago } from '../ui/ago.tsx';
@@ -37,7 +36,9 @@ export function ChildrenView({ path, onAction }: ChildrenProps) {
   useLive('tree', list.reload, [path]);
   useRefresh(list.reload, slowRefreshMs);
   const [ticked, setTicked] = useState<ReadonlySet<string>>(new Set());
-  const names = (list.value?.items ?? []).map(({ name }) => name).filter((name) => !isUndeletable(joined(path, name)));
+  const names = (list.value?.items ?? [])
+    .map(({ name }) => name)
+    .filter((name) => !isUndeletable(childPath(path, name)));
   const selected = names.filter((name) => ticked.has(name));
   const toggle = (name: string) =>
     setTicked(new Set(ticked.has(name) ? selected.filter((other) => other !== name) : [...selected, name]));
@@ -46,11 +47,11 @@ export function ChildrenView({ path, onAction }: ChildrenProps) {
       <input
         type="checkbox"
         aria-label={t.select(visible(shortName(name)))}
-        disabled={isUndeletable(joined(path, name))}
+        disabled={isUndeletable(childPath(path, name))}
         checked={ticked.has(name)}
         onChange={() => toggle(name)}
       />
-      <PathLink path={joined(path, name)} text={name} />
+      <PathLink path={childPath(path, name)} text={name} />
     </div>
   );
   return (

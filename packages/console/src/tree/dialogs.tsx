@@ -1,12 +1,11 @@
 // Editing, creating and deleting nodes.
 
-import { baseName, parentPath } from '@corral/protocol';
+import { baseName, childPath, parentPath } from '@corral/protocol';
 import { isBase64 } from '@corral/shell';
 import { useRef, useState } from 'preact/hooks';
 import { api, isProblem, remote } from '../api/client.ts';
 import { tagOf } from '../api/nodes.ts';
 import { formatCount } from '../format.ts';
-import { joined } from '../paths.ts';
 import { go, linkWith } from '../router.ts';
 import { kinds } from '../strings/kinds.ts';
 import { t } from '../strings/tree.ts';
@@ -62,7 +61,7 @@ export function CreateDialog({ node, onClose }: SelectionProps) {
       acl: parseAclLines(acl),
       ...(hasTtl && { ttlMs: Number(fields.ttl) }),
     };
-    const { path } = await api('POST /node', { query: { path: joined(node.path, name.current!.value) }, body });
+    const { path } = await api('POST /node', { query: { path: childPath(node.path, name.current!.value) }, body });
     go(linkWith({ path }));
   };
   return (
@@ -109,8 +108,8 @@ async function empty(path: string, signal: AbortSignal, onDeleted: (count: numbe
   for (;;) {
     const { children } = await api('GET /tree', { query: { path, limit: batchMax, include: 'stat' } }, signal);
     if (children.length === 0) return;
-    for (const { name, stat } of children) if (stat?.numChildren) await empty(joined(path, name), signal, onDeleted);
-    const ops = children.map(({ name }) => ({ op: 'delete' as const, path: joined(path, name) }));
+    for (const { name, stat } of children) if (stat?.numChildren) await empty(childPath(path, name), signal, onDeleted);
+    const ops = children.map(({ name }) => ({ op: 'delete' as const, path: childPath(path, name) }));
     await api('POST /multi', { body: { ops } }, signal).catch(async (error: unknown) => {
       // If the node's children may not be listed, report that as the cause.
       if (isProblem(error, 'NotEmpty'))

@@ -2,10 +2,10 @@
 // the visible pages of children, so its cost does not grow with their number.
 
 import type { Child, RouteInput, RouteOutput } from '@corral/api';
-import { baseName, parentPath } from '@corral/protocol';
+import { baseName, childPath, parentPath } from '@corral/protocol';
 import { signal } from '@preact/signals';
 import { statsPerPage } from '../api/nodes.ts';
-import { joined, lineage } from '../paths.ts';
+import { lineage } from '../paths.ts';
 import { isRefusal } from '../ui/load.ts';
 
 const pageSize = (): number => statsPerPage(200);
@@ -79,7 +79,7 @@ export class Outline {
   /** Collapses a node and its descendants in the tree view. */
   close(path: string): void {
     for (const other of this.branches.keys())
-      if (other === path || other.startsWith(joined(path, ''))) this.branches.delete(other);
+      if (other === path || other.startsWith(childPath(path, ''))) this.branches.delete(other);
     this.#changed();
   }
 
@@ -149,12 +149,12 @@ export class Outline {
     }
     const { pages, total = 0 } = this.branches.get(parent)!;
     const child = pages.get(Math.floor(place / pageSize()))?.[place % pageSize()];
-    return { path: child && joined(parent, child.name), child, depth, parent, place, siblings: total };
+    return { path: child && childPath(parent, child.name), child, depth, parent, place, siblings: total };
   }
 
   #openChildren(parent: string): { readonly path: string; readonly place: number }[] {
     return [...(this.branches.get(parent)?.places ?? [])]
-      .map(([name, place]) => ({ path: joined(parent, name), place }))
+      .map(([name, place]) => ({ path: childPath(parent, name), place }))
       .filter(({ path, place }) => place >= 0 && this.branches.has(path))
       .sort((a, b) => a.place - b.place);
   }

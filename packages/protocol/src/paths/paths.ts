@@ -52,6 +52,8 @@ export function sequenceSuffix(counter: number): string {
   return counter < 0 ? `-${digits.padStart(9, '0')}` : digits.padStart(10, '0');
 }
 
+export const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
+
 /** Nodes that the server itself relies on; they cannot be deleted. */
 export const systemPaths = {
   root: '/',

@@ -2,6 +2,7 @@
 
 import { preOrder } from '@corral/client/core';
 import type { CallOptions, Stat } from '@corral/client/core';
+import { childPath } from '@corral/protocol';
 import { textOf, toBase64, utf8 } from '../text/bytes.ts';
 import { checkedPath, deprecated } from './command.ts';
 import type { Call, ShellCommand } from './command.ts';
@@ -107,7 +108,7 @@ export async function childPaths(
 ): Promise<string[]> {
   const listed = client.children(path, options);
   const names = await sortedNames((await (isTop ? listed : ifThere(listed)))?.children ?? []);
-  return names.map((name) => (path === '/' ? `/${name}` : `${path}/${name}`));
+  return names.map((name) => childPath(path, name));
 }
 
 export const getAcl: ShellCommand = {
