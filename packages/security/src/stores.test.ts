@@ -82,6 +82,11 @@ it.each([
   60_000,
 );
 
+it('white space at the end of a wrong password is named', () => {
+  const file = fileURLToPath(new URL('../test-data/stores/encrypted.pem', import.meta.url));
+  expect(() => readKeyPairs({ file, password: 'changeit\n' })).toThrow('ends with white space');
+});
+
 it('another format is not blamed on the password', async () => {
   const file = join(dir, 'der');
   writeFileSync(file, new X509Certificate(await issued('zk', 1)).raw);

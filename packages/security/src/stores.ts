@@ -96,6 +96,10 @@ function decoded<T>({ file, password = '' }: StoreFile, read: () => T): T {
     if (!(error instanceof PasswordError))
       throw unusable(file, `is damaged or uses an unsupported format (${(error as Error).message})`);
     const cause = password === '' ? 'it needs a password' : 'the password is wrong';
-    throw unusable(file, `${cause}, or the file is damaged (${error.message})`);
+    // Only one line end is removed from a password file, because a password may end with a space.
+    const hint = /\s$/.test(password)
+      ? '. The password ends with white space: is there a blank or an empty line too many?'
+      : '';
+    throw unusable(file, `${cause}, or the file is damaged (${error.message})${hint}`);
   }
 }
