@@ -66,7 +66,7 @@ export class Conversation {
     this.sentAt = now;
     this.#replies.push(bytes, 0, bytes.length);
     for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next())
-      verdicts.push(this.timeoutMs === 0 ? this.#handshake(frame) : this.#reply(frame));
+      verdicts.push(this.timeoutMs === 0 ? this.#handshake(frame) : this.#reply(frame, now));
     return verdicts;
   }
 
@@ -79,12 +79,14 @@ export class Conversation {
     return 'alive';
   }
 
-  #reply(frame: JuteReader): Verdict {
+  #reply(frame: JuteReader, now: number): Verdict {
     const xid = frame.int();
     frame.long();
     const error = frame.int();
     const index = xid === xids.watchEvent ? -1 : this.#asked.findIndex((asked) => asked.xid === xid);
     const asked = index < 0 ? undefined : this.#asked.splice(index, 1)[0];
+    // The request has arrived during a pause of the server, which heard it only when it woke.
+    if (asked !== undefined && asked.at > (this.#heardAt ?? 0)) this.heard(now);
     if (error === errorCodes.SessionExpired) return 'expired';
     if (asked !== undefined && error !== errorCodes.SessionMoved) this.provenAt = Math.max(this.provenAt, asked.at);
     return 'alive';
