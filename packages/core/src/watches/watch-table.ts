@@ -6,6 +6,7 @@
 // table.
 
 import { PathSet } from '@corral/protocol';
+import { ShardedMap } from '../base/sharded-map.ts';
 
 /** Kinds of registration, as bits. */
 export const watchKinds = { data: 1, child: 2, persistent: 4, recursive: 8 } as const;
@@ -55,7 +56,7 @@ class WatcherMap extends Map<number, number> {
 type Watchers = number | WatcherMap;
 
 export class WatchTable {
-  readonly #byPath = new Map<string, Watchers>();
+  readonly #byPath = new ShardedMap<Watchers>();
   readonly #byConnection = new Map<number, Watcher>();
   readonly #byId: (Watcher | undefined)[] = [];
   readonly #freeIds: number[] = [];

@@ -1,6 +1,6 @@
 // Reads that return a list of children or ephemerals. Nothing limits their number, so a long list is sent in slices.
 
-import { ProtocolError, decodeText, encodeText, intAt, opcodes, perms, records } from '@corral/protocol';
+import { ProtocolError, encodeText, intAt, opcodes, perms, records } from '@corral/protocol';
 import type { JuteWriter } from '@corral/protocol';
 import { watchKinds } from '../../watches/watch-table.ts';
 import type { DeferredFrame } from '../connection/connection.ts';
@@ -9,7 +9,7 @@ import type { ListCursor } from '../connection/list-cursors.ts';
 import { costs } from '../connection/work-budget.ts';
 import type { Context } from '../context/context.ts';
 import { encodedBytesMax, endReply } from '../context/reply.ts';
-import { begin, done, mayWatchPath, pathField, readable, watch } from './reads.ts';
+import { begin, done, mayWatchPath, pathField, readable, watch, watchedPath } from './reads.ts';
 import type { Request } from './reads.ts';
 
 /** Replies that are written at once may fill a buffer up to here. More would exceed the limit on unread replies. */
@@ -50,14 +50,14 @@ export function getChildren(request: Request): void {
   const { body, ctx } = request;
   const { tree } = ctx;
   const { start, end, isNull } = pathField(body);
-  const watching = body.bool();
-  if (watching && !mayWatchPath(request, decodeText(body.bytes, start, end))) return;
+  const watched = watchedPath(body, start, end);
+  if (watched !== undefined && !mayWatchPath(request, watched)) return;
   const node = readable(request, start, end, isNull, perms.read);
   if (node < 0) return;
   const bytes = tree.childrenBytes(node);
   if (bytes > encodedBytesMax)
     throw exceedsFrame(`the children of ${tree.path(node)}`, bytes, 'GET /api/v1/tree lists them in pages');
-  if (watching) watch(request, start, end, watchKinds.child);
+  if (watched !== undefined) watch(request, watched, watchKinds.child);
   const { out } = request.connection.link;
   const hasStat = request.opcode !== opcodes.getChildren;
   if (needsSlices(request, bytes)) {

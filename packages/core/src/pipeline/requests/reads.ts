@@ -102,9 +102,13 @@ export function readable(request: Request, start: number, end: number, isNull: b
   return node;
 }
 
-export function watch(request: Request, start: number, end: number, kind: number): void {
+/** Reads the watch flag behind a path field. Returns that path if the flag is set. */
+export function watchedPath(body: JuteReader, start: number, end: number): string | undefined {
+  return body.bool() ? decodeText(body.bytes, start, end) : undefined;
+}
+
+export function watch(request: Request, path: string, kind: number): void {
   request.ctx.work.spend(costs.watch);
-  const path = decodeText(request.body.bytes, start, end);
   request.ctx.watches.add(path, request.connection.id, kind);
 }
 
@@ -126,19 +130,19 @@ export function mayWatchPath(request: Request, path: string): boolean {
 export function exists(request: Request): void {
   const { body, ctx } = request;
   const { start, end, isNull } = pathField(body);
-  const watching = body.bool();
-  if (watching && !mayWatchPath(request, decodeText(body.bytes, start, end))) return;
+  const watched = watchedPath(body, start, end);
+  if (watched !== undefined && !mayWatchPath(request, watched)) return;
   if (!isNull && body.bytes.subarray(start, end).includes(0)) return fail(request, errorCodes.BadArguments);
   if (
-    watching &&
+    watched !== undefined &&
     !isNull &&
     ctx.tree.findBytes(body.bytes, start, end) < 0 &&
     !isForbidden(request, start, end, perms.read)
   )
-    watch(request, start, end, watchKinds.data);
+    watch(request, watched, watchKinds.data);
   const node = readable(request, start, end, isNull, perms.read);
   if (node < 0) return;
-  if (watching) watch(request, start, end, watchKinds.data);
+  if (watched !== undefined) watch(request, watched, watchKinds.data);
   const frame = begin(request);
   ctx.tree.writeStat(node, request.connection.link.out);
   done(request, frame);
@@ -147,11 +151,11 @@ export function exists(request: Request): void {
 export function getData(request: Request): void {
   const { body, ctx } = request;
   const { start, end, isNull } = pathField(body);
-  const watching = body.bool();
-  if (watching && !mayWatchPath(request, decodeText(body.bytes, start, end))) return;
+  const watched = watchedPath(body, start, end);
+  if (watched !== undefined && !mayWatchPath(request, watched)) return;
   const node = readable(request, start, end, isNull, perms.read);
   if (node < 0) return;
-  if (watching) watch(request, start, end, watchKinds.data);
+  if (watched !== undefined) watch(request, watched, watchKinds.data);
   if (request.reservedBytes > 0 && hasOutgrown(request, request.body.end - start, node))
     return shareData(request, node);
   const frame = begin(request);
