@@ -68,11 +68,6 @@ export class TimeShare {
     if (now - connectedAt >= newConnectionMs) this.#establishedRequestAt = now;
   }
 
-  /** True if a request has just arrived. */
-  get isBusy(): boolean {
-    return this.#clock.now() - this.#requestAt <= quietMs;
-  }
-
   /** False while even a slow client sends requests. */
   get isIdle(): boolean {
     return this.#clock.now() - this.#requestAt > deferral.idleMs;

@@ -2,17 +2,23 @@
 // would keep its released chunks, closed connections and burst buffers indefinitely.
 
 import type { Engine } from '@corral/core';
-import { timeShare } from '@corral/platform';
+import { opcodes } from '@corral/protocol';
 
 const checkMs = 1000;
 /** Released chunks of the tree that are worth a collection, even under load. */
 const releasedBytesMin = 8 << 20;
 /** A change of the other memory that is worth a collection. A fall counts too, because the next one may free more. */
 const changeBytesMin = 16 << 20;
+/** The end of a collection pauses all requests for 10 ms or more, so a busy server collects only after this growth. */
+const busyGrowthBytesMin = 128 << 20;
+/** A server is busy with this many requests and transactions between two checks. Pings do not count. */
+const busyRequestsMin = 50;
 /** A collection is incremental, and frees its buffers in the background, so it may outlast a check. */
 const trimsPerCollection = 3;
 /** After a shorter lull, the collection would slow down the next burst. */
 const quietChecks = 10;
+/** V8 shrinks the young generation only if little was allocated since the last collection, so a second one follows. */
+const secondAfterChecks = 2;
 /** Estimates, so that clients that leave count as a change. */
 const bytesPer = { watch: 100, connection: 10_000 };
 
@@ -24,14 +30,16 @@ export interface MemorySample {
   readonly isBusy: boolean;
 }
 
-/** Each change of memory causes at most one collection, so an idle server runs none. */
+/** Only the start and a change of memory cause collections, so an idle server runs none. */
 export class CollectionSchedule {
   #otherBytes: number;
   #releasedBytes: number;
-  #checksLeft = Infinity;
+  /** The least of `otherBytes` since the last collection. */
+  #lowestBytes: number;
+  #checksLeft = quietChecks;
 
   constructor(first: MemorySample) {
-    this.#otherBytes = first.otherBytes;
+    this.#otherBytes = this.#lowestBytes = first.otherBytes;
     this.#releasedBytes = first.releasedBytes;
   }
 
@@ -41,10 +49,13 @@ export class CollectionSchedule {
       this.#otherBytes = otherBytes;
       this.#checksLeft = quietChecks;
     }
-    const hasSettled = !isBusy && --this.#checksLeft === 0;
-    const isDue = hasSettled || Math.abs(releasedBytes - this.#releasedBytes) >= releasedBytesMin;
-    if (isDue) this.#releasedBytes = releasedBytes;
-    return isDue;
+    this.#lowestBytes = Math.min(this.#lowestBytes, otherBytes);
+    const isWorthAPause = !isBusy || otherBytes - this.#lowestBytes >= busyGrowthBytesMin;
+    const hasSettled = isWorthAPause && [0, -secondAfterChecks].includes(--this.#checksLeft);
+    if (!hasSettled && Math.abs(releasedBytes - this.#releasedBytes) < releasedBytesMin) return false;
+    this.#releasedBytes = releasedBytes;
+    this.#lowestBytes = otherBytes;
+    return true;
   }
 }
 
@@ -62,11 +73,15 @@ function startCollection(): void {
 
 /** Starts collections as they become due, and calls `trim` after each. Returns a function that stops it. */
 export function collectGarbage(host: { readonly engine: Engine }, trim?: () => void): () => void {
+  let requestsBefore = 0;
   const sample = (): MemorySample => {
-    const { tree, watches, connections } = host.engine.inspect();
+    const { tree, watches, connections, stats } = host.engine.inspect();
+    const requests = stats.packetsReceived - stats.operations(opcodes.ping) + tree.lastZxid;
+    const isBusy = requests - requestsBefore >= busyRequestsMin;
+    requestsBefore = requests;
     const { heldBytes, releasedBytes } = tree.memory;
     const liveBytes = heldBytes + watches.count * bytesPer.watch + connections.size * bytesPer.connection;
-    return { otherBytes: residentBytes() - liveBytes, releasedBytes, isBusy: timeShare.isBusy };
+    return { otherBytes: residentBytes() - liveBytes, releasedBytes, isBusy };
   };
   const schedule = new CollectionSchedule(sample());
   let trimsLeft = 0;
