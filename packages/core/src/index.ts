@@ -112,7 +112,7 @@ export type {
 export { originOf, stamped } from './contract/effects.ts';
 export type { ReplicaStats, Spread } from './contract/stats.ts';
 export { shownIdentity } from './pipeline/context/audit.ts';
-export { watchKinds } from './watches/watch-table.ts';
+export { watchBytes, watchKinds } from './watches/watch-table.ts';
 export type { Connection } from './pipeline/connection/connection.ts';
 // Client threads, which own sockets and cache replies.
 export { ClientThread, Versions } from './threads/index.ts';

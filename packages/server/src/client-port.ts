@@ -61,10 +61,7 @@ export function clientPort(
   logger: Logger,
 ): ClientListener {
   const { config, host } = server;
-  const reads = new FairReads(
-    ({ link }, bytes, start, end, isBulk) => host.received(link, bytes, start, end, isBulk),
-    timeShare,
-  );
+  const reads = new FairReads(host, timeShare);
   const chains = new WeakMap<Client, Chain>();
   const listener = new ClientListener(
     {

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 // Import `performance`, because the global is a getter that would run for every event.
 import { performance } from 'node:perf_hooks';
-import { Disk, Member, Replica, Shell, readHistoryIdFile, stamped } from '@corral/core';
+import { Disk, Member, Replica, Shell, readHistoryIdFile, stamped, watchBytes } from '@corral/core';
 import type {
   CachedAnswers,
   ClientOrigin,
@@ -218,6 +218,12 @@ export class EngineHost {
     timeShare.requested(now, isBulk ? now : connections.get(connection)?.openedAt);
     this.#feed({ kind: 'received', connection, bytes, start, end, now, wall: Date.now() });
     return work.spent - before;
+  }
+
+  /** A total that grows with each watch that is refused, and with those beyond the most that the connection has had. */
+  newWatches({ id }: ClientLink): number {
+    const { connections, stats } = this.engine.pipeline.ctx;
+    return (connections.get(id)?.watchBytesHeld ?? 0) / watchBytes(0) + stats.watchesRefused;
   }
 
   drained({ id: connection }: ClientLink, hadToWait: boolean): void {

@@ -7,10 +7,15 @@ const [fresh, resume] = ['\0'.repeat(49), `${'\0'.repeat(20)}session!${'\0'.repe
 function setUp() {
   const served: string[] = [];
   const slices: (() => void)[] = [];
+  let watches = 0;
   const reads = new FairReads(
-    (_, bytes, start, end) => {
-      served.push(Buffer.from(bytes.subarray(start, end)).toString());
-      return served.at(-1)!.startsWith('list') ? 500_000 : 50;
+    {
+      received(_, bytes, start, end) {
+        served.push(Buffer.from(bytes.subarray(start, end)).toString());
+        watches += served.at(-1)!.split('new watch').length - 1;
+        return served.at(-1)!.startsWith('list') ? 500_000 : 50;
+      },
+      newWatches: () => watches,
     },
     { slice: () => new Promise((grant) => slices.push(grant)) },
   );
@@ -54,6 +59,18 @@ test('the request after an expensive one waits for a slice', async () => {
   expect(send('a', 'b')).toEqual([]);
   expect(await slice()).toEqual(['ab']);
   expect(send('c')).toEqual(['c']);
+});
+
+test('a pipeline of new watches makes the next input wait for a slice, and no other pipeline does', async () => {
+  const { open, slice } = setUp();
+  const { send } = open(0);
+  const [renewals, watches] = ['renewed watch, '.repeat(100), 'new watch, '.repeat(100)];
+  const mixed = renewals + 'new watch, '.repeat(10);
+  expect(send(fresh, renewals, mixed, watches, watches)).toEqual([fresh, renewals, mixed, watches]);
+  expect(await slice()).toEqual([watches]);
+  expect(send('get')).toEqual([]);
+  expect(await slice()).toEqual(['get']);
+  expect(send('get')).toEqual(['get']);
 });
 
 test('held input is bounded', async () => {

@@ -1,17 +1,24 @@
-// Treats the input of two kinds of connections as bulk work: those that resume a session, which come in thousands, and
-// those whose last request was expensive. To the core, the delay is that of a slower network.
+// Treats the input of three kinds of connections as bulk work: those that resume a session, which come in thousands,
+// those whose last request was expensive, and those that pile up watches. To the core, the delay is that of a slower
+// network.
 
 import type { TimeShare } from '@corral/platform';
 import { joined } from './client.ts';
 import type { Client } from './client.ts';
 
-/** Handles bytes[start, end), and returns the cost in the core's work units. */
-export type Serve = (client: Client, bytes: Uint8Array, start: number, end: number, isBulk: boolean) => number;
+export interface Requests {
+  /** Handles bytes[start, end), and returns the cost in the core's work units. */
+  received(link: Client['link'], bytes: Uint8Array, start: number, end: number, isBulk: boolean): number;
+  /** Grows by at least one for each watch that the connection asks for, unless it renews one that has fired. */
+  newWatches(link: Client['link']): number;
+}
 
 /** About 2 ms, as for a list of 20,000 children. */
 const expensiveUnits = 100_000;
 /** More input is a pipeline, whose cost the core's work budget bounds. */
 const requestBytesMax = 1024;
+/** A pipeline with this many new watches fills a cache, or leaks. */
+const newWatchesMin = 32;
 /** More input is handled at once, so that the core's memory limits and back pressure apply. */
 const heldBytesMax = 16 << 10;
 const sessionIdAt = 20;
@@ -23,14 +30,14 @@ function resumesSession(bytes: Uint8Array, start: number, end: number): boolean 
 }
 
 export class FairReads {
-  readonly #serve: Serve;
+  readonly #requests: Requests;
   readonly #share: Pick<TimeShare, 'slice'>;
   /** By connection id: how the next input is treated. */
   readonly #next: ('handshake' | 'ordinary' | 'bulk')[] = [];
   readonly #held = new Map<Client, Uint8Array>();
 
-  constructor(serve: Serve, share: Pick<TimeShare, 'slice'>) {
-    this.#serve = serve;
+  constructor(requests: Requests, share: Pick<TimeShare, 'slice'>) {
+    this.#requests = requests;
     this.#share = share;
   }
 
@@ -61,8 +68,12 @@ export class FairReads {
     if (wasHandshake) this.#next[client.link.id] = 'bulk';
   }
 
-  #handle(client: Client, bytes: Uint8Array, start: number, end: number, isBulk: boolean): void {
-    const units = this.#serve(client, bytes, start, end, isBulk);
-    this.#next[client.link.id] = units >= expensiveUnits && end - start <= requestBytesMax ? 'bulk' : 'ordinary';
+  #handle({ link }: Client, bytes: Uint8Array, start: number, end: number, isBulk: boolean): void {
+    const requests = this.#requests;
+    const isPipeline = end - start > requestBytesMax;
+    const watchesBefore = isPipeline ? requests.newWatches(link) : 0;
+    const units = requests.received(link, bytes, start, end, isBulk);
+    const isHeavy = isPipeline ? requests.newWatches(link) - watchesBefore >= newWatchesMin : units >= expensiveUnits;
+    this.#next[link.id] = isHeavy ? 'bulk' : 'ordinary';
   }
 }
