@@ -18,10 +18,10 @@ const runs: [line: string, last: RegExp][] = [
   ['after-writes --rounds 1 --seconds 0.2', /set 1x1, apache \| \d/],
   ['aging --gib 0.1', /No server halted[^]*\| 3 \| \d/],
   ['api --nodes 100 --rounds 1', /verify the log +\d/],
-  ['busy-day --scale 0.01 --seconds 0.3 --rounds 1 --rate 300', /sync, Apache \| \d[^]*a restart \| \d.* \| \d/],
-  ['busy-day --tls --scale 0.01 --seconds 0.3 --rounds 1 --rate 300 --servers corral', /Lost sessions: 0/],
+  ['busy-day --scale 0.01 --seconds 0.3 --requests 1 --rate 300', /sync, Apache \| \d[^]*a restart \| \d.* \| \d/],
+  ['busy-day --tls --scale 0.01 --seconds 0.3 --requests 1 --rate 300 --servers corral', /Lost sessions: 0/],
   [
-    'busy-day --neighbors --scale 0.01 --seconds 0.3 --rounds 1 --rate 300 --servers corral',
+    'busy-day --neighbors --scale 0.01 --seconds 0.3 --requests 1 --rate 300 --servers corral',
     /large writes( \| 0 \/ –){4}.*\n\| watch leak( \| 0 \/ –){4}/,
   ],
   ['changes --rounds 1 --seconds 0.2', /stalled readers \| \d/],

@@ -11,18 +11,28 @@ export interface Window {
 }
 
 /** In milliseconds. */
-export interface Latency {
+export interface Quantiles {
+  readonly requests: number;
   readonly p50: number;
   readonly p99: number;
   readonly p999: number;
   readonly max: number;
+}
+
+export interface Latency extends Quantiles {
   /** The longest wait in each of `timelineSteps` equal parts of the window. */
   readonly timeline: readonly number[];
 }
 
+export interface Measured {
+  readonly latency: Latency;
+  /** The wait of each request, for the quantiles of all rounds. */
+  readonly waits: readonly number[];
+}
+
 export interface Report {
   /** One for each window. */
-  readonly latencies: readonly Latency[];
+  readonly measured: readonly Measured[];
   /** When a server closed the connection of an ordinary client. */
   readonly droppedAt: readonly number[];
 }
@@ -31,8 +41,13 @@ export const timelineSteps = 20;
 
 export const rounded = (value: number): number => Number(value.toPrecision(3));
 
+export function quantilesOf(waits: readonly number[]): Quantiles {
+  const [p50, p99, p999, max] = [0.5, 0.99, 0.999, 1].map((share) => rounded(quantile(waits, share)));
+  return { requests: waits.length, p50, p99, p999, max };
+}
+
 /** `samples` holds pairs: when a request was due, and how long it waited. */
-export function latencyIn(samples: Float64Array, { from, to }: Window): Latency {
+export function measuredIn(samples: Float64Array, { from, to }: Window): Measured {
   const waits: number[] = [];
   const timeline = Array<number>(timelineSteps).fill(0);
   for (let at = 0; at < samples.length; at += 2) {
@@ -42,6 +57,5 @@ export function latencyIn(samples: Float64Array, { from, to }: Window): Latency 
     waits.push(samples[at + 1]);
   }
   if (waits.length === 0) throw new Error(`no request was due in a window of ${Math.round(to - from)} ms`);
-  const [p50, p99, p999, max] = [0.5, 0.99, 0.999, 1].map((share) => rounded(quantile(waits, share)));
-  return { p50, p99, p999, max, timeline: timeline.map(rounded) };
+  return { latency: { ...quantilesOf(waits), timeline: timeline.map(rounded) }, waits };
 }

@@ -12,7 +12,7 @@ import { clientContext } from '../../generator/tls.ts';
 import { useTls } from '../../generator/wire.ts';
 import { nodesOf, pipelinedWorkloads } from '../../generator/workloads.ts';
 import type { Job } from '../../generator/workloads.ts';
-import { latencyIn, sharedNow } from './latency.ts';
+import { measuredIn, sharedNow } from './latency.ts';
 import type { Report, Window } from './latency.ts';
 import { randomWatches, watchesPerSession } from './watches.ts';
 
@@ -69,5 +69,5 @@ class WatchingLink extends PipelineLink {
 
 const recording = new Recording([]);
 await loop(job, recording, (options) => new WatchingLink(options, pipelinedWorkloads.mixOfFill));
-const latencies = (await windows).map((window) => latencyIn(recording.samples, window));
-console.log(JSON.stringify({ latencies, droppedAt } satisfies Report));
+const measured = (await windows).map((window) => measuredIn(recording.samples, window));
+console.log(JSON.stringify({ measured, droppedAt } satisfies Report));

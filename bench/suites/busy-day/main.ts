@@ -7,7 +7,7 @@
 //   --only LIST     of rest, snapshot, reconnect, ephemerals, children, sync, writes, leak, and on Corral alone backup,
 //                   history, search
 //   --servers LIST  of corral, apache
-//   --rounds N      measured rounds, after one to warm up (5; with --neighbors 3)
+//   --requests N    after a round to warm up, an event is repeated until this many were due during it (100000)
 //   --seconds N     the shortest window (4; with --neighbors 3)
 //   --rate N        requests a second (1000)
 //   --scale N       a factor for the numbers of nodes, sessions, large writes and leaked watches (1)
@@ -26,9 +26,10 @@ import { withAll } from '../compare/servers.ts';
 import type { ServerKind, Servers } from '../compare/servers.ts';
 import { quietCoresMax, untilWarm } from '../compare/stats.ts';
 import { createChildren, events, settings } from './events.ts';
+import { quantilesOf } from './latency.ts';
 import { leakSettings } from './neighbors.ts';
 import { publishDay, renderDay } from './report.ts';
-import { missesOf, saturatedOf } from './results.ts';
+import { missesOf, saturatedOf, totalOf } from './results.ts';
 import { mixOf, playRound } from './round.ts';
 import type { Day, Result } from './round.ts';
 import { fullSizes } from './stage.ts';
@@ -48,7 +49,7 @@ const options = readOptions(
     neighbors: { type: 'boolean', default: false },
     only: { type: 'string' },
     servers: { type: 'string', default: 'corral,apache' },
-    rounds: { type: 'string', default: neighbors ? '3' : '5' },
+    requests: { type: 'string', default: '100000' },
     seconds: { type: 'string', default: neighbors ? '3' : '4' },
     rate: { type: 'string', default: '1000' },
     scale: { type: 'string', default: '1' },
@@ -59,7 +60,7 @@ const options = readOptions(
     const corralOnly = given.only?.split(',').find((name) => events[name].isCorralOnly);
     if (corralOnly && !given.servers.includes('corral'))
       throw new Error(`--only ${corralOnly} needs corral in --servers`);
-    if (!/^[1-9]\d*$/.test(given.rounds)) throw new Error('--rounds must be a whole number from 1');
+    if (!/^[1-9]\d*$/.test(given.requests)) throw new Error('--requests must be a whole number from 1');
     if (Number(given.seconds) * Number(given.scale) * Number(given.rate) === 0)
       throw new Error('--seconds, --scale and --rate must be above 0');
   },
@@ -73,6 +74,7 @@ const unscaled = neighbors ? { ...fullSizes, nodes: fullSizes.nodes / 10 } : ful
 const scaled = Object.entries(unscaled).map(([name, size]) => [name, Math.ceil(size * Number(options.scale))]);
 const sizes = Object.fromEntries(scaled) as Sizes;
 const results = new Samples<Result>();
+const waits = new Samples<readonly number[]>();
 const memory: Record<string, number[]> = {};
 const day: Day = { sizes, seconds, perSecond: Math.ceil(Number(options.rate)) };
 const warmupsMax = tls || neighbors ? 3 : 8;
@@ -86,18 +88,25 @@ async function prepare(servers: Servers): Promise<void> {
   await untilWarm(warmupsMax, () => load(servers, job));
 }
 
+function lacksRequests(kind: ServerKind, name: string): boolean {
+  if (kind !== 'corral' && events[name].isCorralOnly === true) return false;
+  return totalOf(results.get(`${kind} ${name}`) ?? [], 'requests') < Number(options.requests);
+}
+
 /** Round 0 only warms up. */
 async function play(round: number, chosen: readonly string[], all: readonly Servers[]): Promise<void> {
   for (const servers of inTurn(round, all)) {
     const { kind } = servers.subject;
-    const own = chosen.filter((name) => kind === 'corral' || events[name].isCorralOnly !== true);
+    const own = chosen.filter((name) => lacksRequests(kind, name));
     if (own.length === 0) continue;
-    for (const [at, result] of (await playRound(own, day, servers)).entries()) {
-      const { p50, p99, p999, max, ms, lostSessions, stealCores, idlePercent } = result;
+    for (const [at, played] of (await playRound(own, day, servers)).entries()) {
+      const { p50, p99, p999, max, ms, lostSessions, stealCores, idlePercent } = played.result;
       console.error(
         `round ${round}, ${kind}, ${own[at]}: p50 ${p50}, p99 ${p99}, p99.9 ${p999}, max ${max} ms; lasted ${ms} ms, ${lostSessions} sessions lost, steal ${stealCores} cores, ${idlePercent} % idle`,
       );
-      if (round > 0) results.add(`${kind} ${own[at]}`, result);
+      if (round === 0) continue;
+      results.add(`${kind} ${own[at]}`, played.result);
+      waits.add(`${kind} ${own[at]}`, played.waits);
     }
   }
 }
@@ -108,7 +117,8 @@ function recordMemory(moment: string, { subject, ensemble }: Servers): void {
 
 async function measure(all: readonly Servers[]): Promise<void> {
   const playAll = async (chosen: readonly string[]): Promise<void> => {
-    for (let round = 0; round <= Number(options.rounds); round++) await play(round, chosen, all);
+    const isDone = (): boolean => !kinds.some((kind) => chosen.some((name) => lacksRequests(kind, name)));
+    for (let round = 0; !isDone(); round++) await play(round, chosen, all);
   };
   for (const servers of all) await prepare(servers);
   await playAll(names.filter((name) => name !== 'sync'));
@@ -134,7 +144,14 @@ const subjects = kinds.map((kind) => ({ kind, size: 3, tls, checkout: undefined,
 await withAll(subjects, measure);
 const noisy = [...results.values()].flat().filter(({ stealCores }) => stealCores > quietCoresMax).length;
 if (noisy > 0) facts.push(`**warning:** in ${noisy} windows, the hypervisor withheld over ${quietCoresMax} cores`);
-const stored = { facts, perSecond: day.perSecond, ...(!neighbors && { memory }), results: Object.fromEntries(results) };
+const pooled = Object.fromEntries([...waits].map(([key, rounds]) => [key, quantilesOf(rounds.flat())]));
+const stored = {
+  facts,
+  perSecond: day.perSecond,
+  ...(!neighbors && { memory }),
+  pooled,
+  results: Object.fromEntries(results),
+};
 console.log(renderDay(stored));
 for (const miss of missesOf(stored)) console.log(`Missed: ${miss}.`);
 const isUsual = process.argv.slice(2).every((arg) => /^--(neighbors|rate)\b/.test(arg) || arg === options.rate);

@@ -7,25 +7,27 @@ import { median } from '../common/samples.ts';
 import { number, table, whole } from '../common/table.ts';
 import { drawChart } from './chart.ts';
 import { events } from './events.ts';
-import { idlePercentMin, lossLabels, medianOf, rowsOf, saturatedOf, totalOf } from './results.ts';
-import type { DayResults, Figure, Row } from './results.ts';
+import { idlePercentMin, lossLabels, ratioOf, rowsOf, saturatedOf, totalOf } from './results.ts';
+import type { DayResults, Figure } from './results.ts';
 import type { Result } from './round.ts';
 
 export const chartFile: string = asset('docs/reference/busy-day.svg');
 
-/** Such as `2.10 (1.30–2.80)`. Stored runs may lack a figure. */
-function range(values: readonly number[] = [], format = number): string {
-  const known = values.filter(Number.isFinite);
-  if (known.length === 0) return '–';
-  return `${format(median(known))} (${format(Math.min(...known))}–${format(Math.max(...known))})`;
+/** Such as `2.10 (1.30–2.80)`. */
+function range(values: readonly number[] = [], format = number, typical = median(values)): string {
+  if (values.length === 0) return '–';
+  return `${format(typical)} (${format(Math.min(...values))}–${format(Math.max(...values))})`;
 }
 
-function cellsOf(name: string, server: string, rounds: readonly Result[]): string[][] {
-  if (rounds.length === 0) return [];
+function cellsOf({ results, pooled }: DayResults, name: string, server: string): string[][] {
+  const key = `${server.toLowerCase()} ${name}`;
+  const [rounds = [], all] = [results[key], pooled[key]];
+  if (all === undefined) return [];
   const of = (figure: Figure): number[] => rounds.map((round) => round[figure]);
-  const waits = (['p50', 'p99', 'p999', 'max'] as const).map((figure) => range(of(figure)));
+  const waits = (['p99', 'p999'] as const).map((figure) => range(of(figure), number, all[figure]));
   const duration = name === 'rest' ? '' : range(of('ms'));
-  return [[`${events[name].title}, ${server}`, ...waits, duration, range(of('idlePercent'), whole)]];
+  const title = `${events[name].title}, ${server}`;
+  return [[title, number(all.p50), ...waits, number(all.max), duration, range(of('idlePercent'), whole)]];
 }
 
 function memoryTables({ memory }: DayResults): string[] {
@@ -39,9 +41,6 @@ function memoryTables({ memory }: DayResults): string[] {
   return [table(['resident memory of a member, MB', 'Corral', 'Apache'], rows)];
 }
 
-const ratioOf = ({ corral, apache }: Row, figure: Figure): number =>
-  (medianOf(corral, figure) ?? NaN) / (medianOf(apache, figure) ?? NaN);
-
 /** Such as `0 / 12`, for Corral and Apache. */
 const totals = (all: readonly (readonly Result[])[], figure: Figure): string =>
   all.map((rounds) => (rounds.length === 0 ? '–' : totalOf(rounds, figure))).join(' / ');
@@ -49,43 +48,40 @@ const totals = (all: readonly (readonly Result[])[], figure: Figure): string =>
 function bystanderTables(day: DayResults): string[] {
   const rows = rowsOf(day)
     .filter(({ name }) => events[name].isNeighbor)
-    .map((row) => {
-      const losses = lossLabels.map(([figure]) => totals([row.corral, row.apache], figure));
-      const ratio = ratioOf(row, 'p99');
-      return [events[row.name].title, ...losses, Number.isNaN(ratio) ? '–' : ratio.toFixed(2)];
-    });
+    .map(({ name, corral, apache }) => [
+      events[name].title,
+      ...lossLabels.map(([figure]) => totals([corral, apache], figure)),
+    ]);
   if (rows.length === 0) return [];
-  return [table(['bystanders, Corral / Apache', ...lossLabels.map(([, label]) => label), "p99, times Apache's"], rows)];
+  return [table(['bystanders, Corral / Apache', ...lossLabels.map(([, label]) => label)], rows)];
 }
 
-/** The events in which Corral's p99 or p99.9 is above Apache's. */
-function lossTables(day: DayResults): string[] {
-  const rows = rowsOf(day).flatMap((row) => {
-    const ratios = [ratioOf(row, 'p99'), ratioOf(row, 'p999')];
-    return ratios.some((ratio) => ratio > 1)
-      ? [[events[row.name].title, ...ratios.map((ratio) => ratio.toFixed(2))]]
-      : [];
+function ratioTables(day: DayResults): string[] {
+  const rows = rowsOf(day).flatMap(({ name }) => {
+    const ratios = [ratioOf(day, name, 'p99'), ratioOf(day, name, 'p999')];
+    return ratios.some(Number.isNaN) ? [] : [[events[name].title, ...ratios.map((ratio) => ratio.toFixed(2))]];
   });
   if (rows.length === 0) return [];
-  return [table(['where clients of Corral wait longer', "p99, times Apache's", "p99.9, times Apache's"], rows)];
+  return [table(["Corral's wait, times Apache's", 'p99', 'p99.9'], rows)];
 }
 
 export function renderDay(day: DayResults): string {
   const rows = rowsOf(day);
-  const cells = rows.flatMap(({ name, corral, apache }) => [
-    ...cellsOf(name, 'Corral', corral),
-    ...cellsOf(name, 'Apache', apache),
-  ]);
+  const cells = rows.flatMap(({ name }) => ['Corral', 'Apache'].flatMap((server) => cellsOf(day, name, server)));
+  const requests = Math.min(...Object.values(day.pooled).map((pool) => pool!.requests));
   const all = [rows.flatMap(({ corral }) => corral), rows.flatMap(({ apache }) => apache)];
   return [
-    table(['ms, median (range)', 'p50', 'p99', 'p99.9', 'longest wait', 'duration of the event', 'idle CPU, %'], cells),
+    table(
+      ['ms (range of the rounds)', 'p50', 'p99', 'p99.9', 'longest wait', 'duration of the event', 'idle CPU, %'],
+      cells,
+    ),
+    ...ratioTables(day),
     ...bystanderTables(day),
     ...memoryTables(day),
-    `${whole(day.perSecond)} requests a second. Lost sessions: ${totals(all, 'lostSessions')}. Elections: ${totals(all, 'elections')}.`,
+    `${whole(day.perSecond)} requests a second, and at least ${whole(requests)} in each row. Lost sessions: ${totals(all, 'lostSessions')}. Elections: ${totals(all, 'elections')}.`,
     ...saturatedOf(day).map(
       (kind) => `**Not comparable:** with ${kind} at rest, under ${idlePercentMin} % of the CPU time was idle.`,
     ),
-    ...lossTables(day),
     `${day.facts.join('; ')}.`,
   ].join('\n\n');
 }

@@ -3,6 +3,7 @@
 import { median } from '../common/samples.ts';
 import type { Losses } from './bystander.ts';
 import { events } from './events.ts';
+import type { Quantiles } from './latency.ts';
 import type { Result } from './round.ts';
 
 export interface DayResults {
@@ -10,6 +11,8 @@ export interface DayResults {
   readonly perSecond: number;
   /** The rounds by server and event, such as `corral snapshot`. */
   readonly results: Readonly<Record<string, readonly Result[] | undefined>>;
+  /** The waits of all rounds together, with the same keys. */
+  readonly pooled: Readonly<Record<string, Quantiles | undefined>>;
   /** The resident MB of each member, by server and moment, such as `apache restarted`. */
   readonly memory?: Readonly<Record<string, readonly number[] | undefined>>;
 }
@@ -30,9 +33,12 @@ export const rowsOf = ({ results }: DayResults): Row[] =>
 export const medianOf = (rounds: readonly Result[], figure: Figure): number | undefined =>
   rounds.length === 0 ? undefined : median(rounds.map((round) => round[figure]));
 
-/** Stored runs may lack a figure. */
 export const totalOf = (rounds: readonly Result[], figure: Figure): number =>
-  rounds.reduce((sum, round) => sum + (round[figure] ?? 0), 0);
+  rounds.reduce((sum, round) => sum + round[figure], 0);
+
+/** Corral's wait as a multiple of Apache's; NaN unless both ran. */
+export const ratioOf = ({ pooled }: DayResults, name: string, figure: 'p99' | 'p999'): number =>
+  (pooled[`corral ${name}`]?.[figure] ?? NaN) / (pooled[`apache ${name}`]?.[figure] ?? NaN);
 
 export const lossLabels: readonly (readonly [figure: keyof Losses, label: string])[] = [
   ['lostConnections', 'lost connections'],
@@ -52,12 +58,13 @@ export const saturatedOf = ({ results }: DayResults): string[] =>
 
 /** One line for each requirement that Corral misses. */
 export function missesOf(day: DayResults): string[] {
-  return rowsOf(day).flatMap(({ name, corral, apache }) => {
+  return rowsOf(day).flatMap(({ name, corral }) => {
     const { title, p99Max = 1 } = events[name];
-    const above = (figure: Figure, label: string, limit: number): string[] => {
-      const [own, other] = [medianOf(corral, figure), medianOf(apache, figure)];
-      if (own === undefined || other === undefined || own <= limit * other) return [];
-      return [`${title}: ${label} is ${(own / other).toFixed(2)} times Apache's, and the limit is ${limit}`];
+    const above = (figure: 'p99' | 'p999', label: string, limit: number): string[] => {
+      const ratio = ratioOf(day, name, figure);
+      return ratio > limit
+        ? [`${title}: ${label} is ${ratio.toFixed(2)} times Apache's, and the limit is ${limit}`]
+        : [];
     };
     const any = (figure: Figure, label: string): string[] =>
       totalOf(corral, figure) === 0 ? [] : [`${title}: ${totalOf(corral, figure)} ${label}`];

@@ -22,7 +22,7 @@ import type { Sizes, Stage } from './stage.ts';
 export interface Day {
   readonly sizes: Sizes;
   readonly perSecond: number;
-  /** The shortest window. Half of it passes between the setup of an event and its window. */
+  /** The shortest window. A quarter of it passes between the setup of an event and its window. */
   readonly seconds: number;
 }
 
@@ -37,6 +37,11 @@ interface Outcome extends Losses {
 }
 
 export type Result = Latency & Outcome;
+
+export interface Played {
+  readonly result: Result;
+  readonly waits: readonly number[];
+}
 
 const roundSecondsMax = 900;
 
@@ -55,8 +60,14 @@ const epochOf = ({ ensemble }: Servers): Promise<number> =>
 
 /** Returns a function that stops the clients. */
 async function startClients(job: Job): Promise<(windows: Window[]) => Promise<Report>> {
-  // V8 would compact the clients' heap 8 s after they connect, and that pause would count against the server.
-  const args = ['--no-memory-reducer', program('bench/suites/busy-day/load.ts'), JSON.stringify(job)];
+  // The pauses of the clients count against the server. V8 would compact their heap 8 s after they connect, and take
+  // 10 ms to collect a young generation of the default size.
+  const args = [
+    '--no-memory-reducer',
+    '--max-semi-space-size=1',
+    program('bench/suites/busy-day/load.ts'),
+    JSON.stringify(job),
+  ];
   const child = start(process.execPath, args);
   child.stderr.pipe(process.stderr);
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
@@ -79,7 +90,7 @@ async function play(name: string, day: Day, servers: Servers): Promise<Outcome &
   const windowMs = day.seconds * 1000;
   const measure = async (work: () => Promise<unknown>, repeatMs = 0): Promise<void> => {
     await run('sync', []);
-    await pause(windowMs / 2);
+    await pause(windowMs / 4);
     outcome.from = sharedNow();
     const before = machineTime();
     let times = 0;
@@ -112,7 +123,7 @@ async function play(name: string, day: Day, servers: Servers): Promise<Outcome &
 }
 
 /** The results of these events, in order. */
-export async function playRound(names: readonly string[], day: Day, servers: Servers): Promise<Result[]> {
+export async function playRound(names: readonly string[], day: Day, servers: Servers): Promise<Played[]> {
   const { ports, tlsDirectory } = await servers.targets();
   if (tlsDirectory !== undefined) useTls(clientContext(tlsDirectory), ports);
   const stop = await startClients({
@@ -129,12 +140,15 @@ export async function playRound(names: readonly string[], day: Day, servers: Ser
   });
   const played: (Outcome & Window)[] = [];
   for (const name of names) played.push(await play(name, day, servers));
-  const { latencies, droppedAt } = await stop(played);
+  const { measured, droppedAt } = await stop(played);
   await untilIdle(servers);
   const causes = droppedAt.map((time) => played.findLastIndex(({ from }, at) => at === 0 || from <= time));
   return played.map(({ from: _from, to: _to, ...outcome }, at) => ({
-    ...outcome,
-    lostSessions: outcome.lostSessions + causes.filter((cause) => cause === at).length,
-    ...latencies[at],
+    result: {
+      ...outcome,
+      lostSessions: outcome.lostSessions + causes.filter((cause) => cause === at).length,
+      ...measured[at].latency,
+    },
+    waits: measured[at].waits,
   }));
 }
