@@ -7,7 +7,7 @@ import { median } from '../common/samples.ts';
 import { number, table, whole } from '../common/table.ts';
 import { drawChart } from './chart.ts';
 import { events } from './events.ts';
-import { idlePercentMin, lossLabels, ratioOf, rowsOf, saturatedOf, totalOf } from './results.ts';
+import { idlePercentMin, lossLabels, ratioOf, rowsOf, saturatedOf, totalOf, waitOf } from './results.ts';
 import type { DayResults, Figure } from './results.ts';
 import type { Result } from './round.ts';
 
@@ -19,15 +19,22 @@ function range(values: readonly number[] = [], format = number, typical = median
   return `${format(typical)} (${format(Math.min(...values))}–${format(Math.max(...values))})`;
 }
 
-function cellsOf({ results, pooled }: DayResults, name: string, server: string): string[][] {
+function cellsOf(day: DayResults, name: string, server: string): string[][] {
   const key = `${server.toLowerCase()} ${name}`;
-  const [rounds = [], all] = [results[key], pooled[key]];
-  if (all === undefined) return [];
+  const rounds = day.results[key];
+  if (rounds === undefined) return [];
   const of = (figure: Figure): number[] => rounds.map((round) => round[figure]);
-  const waits = (['p99', 'p999'] as const).map((figure) => range(of(figure), number, all[figure]));
+  const waits = (['p50', 'p99', 'p999', 'max'] as const).map((figure) =>
+    range(of(figure), number, waitOf(day, key, figure)),
+  );
   const duration = name === 'rest' ? '' : range(of('ms'));
-  const title = `${events[name].title}, ${server}`;
-  return [[title, number(all.p50), ...waits, number(all.max), duration, range(of('idlePercent'), whole)]];
+  return [[`${events[name].title}, ${server}`, ...waits, duration, range(of('idlePercent'), whole)]];
+}
+
+function basisOf({ pooled }: DayResults): string {
+  if (pooled === undefined) return 'The waits are medians of the rounds.';
+  const requests = Math.min(...Object.values(pooled).map((pool) => pool!.requests));
+  return `The waits of each row are pooled from at least ${whole(requests)} requests.`;
 }
 
 function memoryTables({ memory }: DayResults): string[] {
@@ -68,7 +75,6 @@ function ratioTables(day: DayResults): string[] {
 export function renderDay(day: DayResults): string {
   const rows = rowsOf(day);
   const cells = rows.flatMap(({ name }) => ['Corral', 'Apache'].flatMap((server) => cellsOf(day, name, server)));
-  const requests = Math.min(...Object.values(day.pooled).map((pool) => pool!.requests));
   const all = [rows.flatMap(({ corral }) => corral), rows.flatMap(({ apache }) => apache)];
   return [
     table(
@@ -78,7 +84,7 @@ export function renderDay(day: DayResults): string {
     ...ratioTables(day),
     ...bystanderTables(day),
     ...memoryTables(day),
-    `${whole(day.perSecond)} requests a second, and at least ${whole(requests)} in each row. Lost sessions: ${totals(all, 'lostSessions')}. Elections: ${totals(all, 'elections')}.`,
+    `${whole(day.perSecond)} requests a second. ${basisOf(day)} Lost sessions: ${totals(all, 'lostSessions')}. Elections: ${totals(all, 'elections')}.`,
     ...saturatedOf(day).map(
       (kind) => `**Not comparable:** with ${kind} at rest, under ${idlePercentMin} % of the CPU time was idle.`,
     ),
