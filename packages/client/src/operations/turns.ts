@@ -33,8 +33,6 @@ const turnMs = 1000;
 const usualAttemptsMax = 4;
 /** A pause lasts up to this many attempts. With more, a new call would have much better odds than an old one. */
 const spreadMax = 32;
-/** The first retry is immediate. Two losses suggest a crowd, in which a retry that spreads too little fails for nearly all. */
-const spreadStep = 16;
 const pauseMsMax = 5000;
 /** In virtual time an attempt takes no time, and a test with a few rivals should need no timer. */
 const timelessAttemptsMax = 10;
@@ -75,7 +73,7 @@ export async function takeTurns<T>(
       await place.untilTurn();
       const { result, ms } = await place.use(() => attempt({ number, lapses: place.lapses, timeLeft: place.timeLeft }));
       if (result !== null) return result;
-      const spread = Math.min(spreadStep * (number - 1), spreadMax) * Math.max(ms, number < timelessAttemptsMax ? 0 : 1);
+      const spread = Math.min(2 ** (number - 1) - 1, spreadMax) * Math.max(ms, number < timelessAttemptsMax ? 0 : 1);
       await place.pause(client.clock.random() * Math.min(spread, pauseMsMax));
     }
   } finally {
