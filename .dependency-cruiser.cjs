@@ -200,7 +200,7 @@ module.exports = {
           '^packages/client/src/core\\.ts$',
           '^packages/core/src/(storage|threads/index)\\.ts$',
           '^packages/(client/src/kerberos|kerberos/src/helper/main)\\.ts$',
-          '^packages/shell/src/(explanations|export/format|text/sorted-names)\\.ts$',
+          '^packages/shell/src/(explanations|export/(format|yaml)|text/sorted-names)\\.ts$',
           '^packages/recipes/src/discovery/registration\\.ts$',
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/command\\.ts$',
