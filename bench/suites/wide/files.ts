@@ -1,13 +1,17 @@
 // The commands for backups, snapshots and logs. Their floor is that of a client which reads each node or change.
 
+import { superLogin } from './row.ts';
 import type { Input, Needs, Rows, Site } from './row.ts';
 import { onTrees, rewrite } from './shapes.ts';
 
 const reading = (size: number): Needs => ({ reads: size });
 
-const backupLine = ({ dir, admin }: Input): string => `backup run ${dir}/backup --admin ${admin}`;
+/** Behind the link, a command cannot prove that it may read the data files. */
+const asAdmin = ({ admin }: Input): string => `--admin ${admin} --auth digest:${superLogin}`;
+
+const backupLine = (input: Input): string => `backup run ${input.dir}/backup ${asAdmin(input)}`;
 const restoreLine = ({ dir }: Input): string => `backup restore ${dir}/backup --data-dir ${dir}/restored`;
-const saveLine = ({ dir, admin }: Input): string => `snapshot save ${dir}/snapshot --admin ${admin}`;
+const saveLine = (input: Input): string => `snapshot save ${input.dir}/snapshot ${asAdmin(input)}`;
 
 /** A row whose input is what other commands have written. */
 const after = (...lines: readonly ((input: Input) => string)[]) => ({

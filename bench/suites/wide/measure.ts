@@ -1,5 +1,6 @@
 // One measurement: a fresh server of a build, an input, and a client that works on it.
 
+import { createHash } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
@@ -13,7 +14,7 @@ import { SlowLink } from '../../../tests/harness/slow-link.ts';
 import { memoryDisk, scratchDir } from '../common/scratch.ts';
 import { peakBytesOf, runCommand, runProgram } from './processes.ts';
 import type { Meter } from './processes.ts';
-import { callsAt } from './row.ts';
+import { callsAt, superLogin } from './row.ts';
 import type { Input, Row } from './row.ts';
 
 export type Peer = 'zkCli' | 'kazoo' | 'Curator';
@@ -43,7 +44,14 @@ export const peersOf = ({ zkCli, peerJob }: Row): Peer[] => [
   ...(peerJob === undefined ? [] : (['kazoo', 'Curator'] as const)),
 ];
 
-const settings = { ...noContainerSweep, 'console.mode': 'write', preAllocSize: 16_384, 'jute.maxbuffer': 16 << 20 };
+const settings = {
+  ...noContainerSweep,
+  'console.mode': 'write',
+  preAllocSize: 16_384,
+  'admin.rateLimiterIntervalInMS': 0,
+  'jute.maxbuffer': 16 << 20,
+  'DigestAuthenticationProvider.superDigest': `super:${createHash('sha1').update(superLogin).digest('base64')}`,
+};
 
 /** Measures one row of one checkout, on a server of its own. */
 export class Bench {

@@ -15,6 +15,9 @@ export interface Needs {
   readonly watches?: number;
 }
 
+/** The superuser of the benchmark's own server. */
+export const superLogin = 'super:bench';
+
 /** One input of a row. */
 export interface Input {
   /** The row's own part of the tree. It does not exist at first. */
