@@ -75,7 +75,7 @@ it.each([
 ])(
   '%s opens with its password only',
   (name, password) => {
-    const file = fileURLToPath(new URL(`../../test-data/stores/${name}`, import.meta.url));
+    const file = fileURLToPath(new URL(`../test-data/stores/${name}`, import.meta.url));
     expect(readKeyPairs({ file, password })[0].chain[0].subject).toBe('CN=zk');
     expect(() => readKeyPairs({ file, password: 'other' })).toThrow('the password is wrong');
   },
