@@ -72,7 +72,7 @@ const exportsOf = (report) =>
   );
 
 const temporary = mkdtempSync(join(tmpdir(), 'corral-api-'));
-for (const { name, entries } of published) {
+for (const { name, entries } of published.filter((row) => row.entries.length > 0)) {
   const { exports } = workspaceManifest(name);
   // The main entry of the client has everything that `core` has.
   const configs = entries

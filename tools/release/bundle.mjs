@@ -57,7 +57,7 @@ export function inputOf({ name, entries }, prefix = '') {
 
 /** The entries of `inputOf` that also exist as CommonJS. @param {import('./packages.mjs').Published} row */
 export function commonJsInputOf(row, prefix = '') {
-  const entries = row.entries.filter((entry) => hasCommonJs(row.name, entry));
+  const entries = row.entries.filter(hasCommonJs);
   return entries.length === 0 ? {} : inputOf({ ...row, entries }, prefix);
 }
 

@@ -26,7 +26,7 @@ export const published = [
   { name: 'recipes', entries: ['.'], sharesClient: true, install: '@corral/client ' },
   { name: 'testing', entries: ['.', './portable', './vitest', './node'], sharesClient: true, install: '--save-dev ' },
   { name: 'server', entries: ['.'], install: '' },
-  { name: 'cli', entries: ['.'], install: '--global ' },
+  { name: 'cli', entries: [], install: '--global ' },
 ];
 
 /** A file of a workspace. @param {string} name @param {string[]} parts */
@@ -78,8 +78,8 @@ export function librariesOf(workspaces, field = 'dependencies') {
   return libraries.size === 0 ? undefined : Object.fromEntries([...libraries].sort());
 }
 
-/** Whether an entry also exists as CommonJS. Vitest cannot be required. @param {string} name @param {string} entry */
-export const hasCommonJs = (name, entry) => name !== 'cli' && entry !== './vitest';
+/** Whether an entry also exists as CommonJS. Vitest cannot be required. @param {string} entry */
+export const hasCommonJs = (entry) => entry !== './vitest';
 
 /**
  * Export conditions under which a loader gets the same file for `import` and `require`, and so one copy of each class.
@@ -108,7 +108,7 @@ export function exportsOf({ name, entries, browser }, base = '.', prefix = '') {
   const filesOf = (entry) => {
     const [types, code] = [typesOf(name, entry, base), `${base}/dist/${prefix}${fileOf(entry)}`];
     const esmTypes = types.replace(/ts$/, 'mts');
-    return hasCommonJs(name, entry)
+    return hasCommonJs(entry)
       ? {
           types: { require: types, default: esmTypes },
           ...conditionsOf(`${code}.js`, `${code}.cjs`, `${code}-require.cjs`),
@@ -148,8 +148,7 @@ export function manifestOf(row, { version, repository }, workspaces) {
     }),
     type: 'module',
     engines: own.engines,
-    main: hasCommonJs(row.name, '.') ? './dist/index.cjs' : './dist/index.js',
-    types: typesOf(row.name, '.', '.'),
+    ...(row.entries.includes('.') && { main: './dist/index.cjs', types: typesOf(row.name, '.', '.') }),
     typesVersions: row.entries.length > 1 ? { '*': Object.fromEntries(typePathsOf(row)) } : undefined,
     exports: { ...exportsOf(row), './package.json': './package.json' },
     bin: own.bin,

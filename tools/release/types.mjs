@@ -46,12 +46,12 @@ export function copyTypes(row, folder) {
       text.replaceAll(codeLines, (line) => line.replaceAll(specifiers, follow)),
     );
   }
-  writeFileSync(join(folder, 'types', 'package.json'), '{ "type": "commonjs" }\n');
+  if (places.size > 0) writeFileSync(join(folder, 'types', 'package.json'), '{ "type": "commonjs" }\n');
   for (const entry of row.entries) {
     const place = placeOfEntry(posix.join('@corral', row.name, entry));
     const file = join(folder, 'types', place);
     const reexport = `export * from './${posix.basename(place, '.d.ts')}.js';\n`;
-    writeFileSync(file.replace(/ts$/, 'mts'), hasCommonJs(row.name, entry) ? reexport : readFileSync(file));
+    writeFileSync(file.replace(/ts$/, 'mts'), hasCommonJs(entry) ? reexport : readFileSync(file));
   }
   return imports;
 }

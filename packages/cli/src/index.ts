@@ -1,4 +1,4 @@
-// The CLI as a function, for tests and for programs that embed it.
+// The CLI as a function, for tests. This entry is not published.
 
 /** Runs a command line and resolves to its exit code. Supports every command except `server`. */
 export { run } from './run.ts';

@@ -3,18 +3,16 @@
 
 /** The expected errors prove that the types are there: `any` would accept these lines. */
 const useOfAll = `
-import { exitCodes } from '@corral/cli';
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client/core';
 import { lock } from '@corral/recipes';
 import { startServer } from '@corral/server';
-import { localCredentials } from '@corral/server/authority';
 import { startEnsemble } from '@corral/testing';
 import { serverFor } from '@corral/testing/node';
 
 export async function use(): Promise<bigint> {
-  const { port } = await startServer({ clientPort: exitCodes.ok });
-  const zk: Client = await connect('127.0.0.1:' + port, { tls: { ca: (await localCredentials()).ca } });
+  const { port } = await startServer({ clientPort: 0 });
+  const zk: Client = await connect('127.0.0.1:' + port, { tls: { ca: 'PEM' } });
   const [made, stat] = await zk.multi().create('/a').set('/a', 'b').commit();
   // @ts-expect-error
   await zk.create(made.path, stat.version + '', { mode: 'eternal' });

@@ -15,9 +15,9 @@ describe.each(packageManagers)('%s', (manager) => {
   test('installs the tarballs', () => expectInstall(manager, dir, '@corral/', packages.map(tarball)));
 });
 
-test.each(packages)('@arethetypeswrong/cli finds no problem in %s', async (name) => {
+test.each(packages.filter((name) => name !== 'cli'))('@arethetypeswrong/cli finds no problem in %s', async (name) => {
   // These two entries are ES modules only.
-  const flags = name === 'cli' ? ['--profile', 'esm-only'] : ['--exclude-entrypoints', 'vitest'];
+  const flags = ['--exclude-entrypoints', 'vitest'];
   await runTool('attw', root, [tarball(name), '--no-definitely-typed', ...flags]);
 });
 
