@@ -43,6 +43,7 @@ export { bareKey, byKey, isSecretKey, meaningOf, nearestKey } from './names.ts';
 export { PropertySyntaxError, parseProperties } from './properties.ts';
 export { classifyReported, lessSafe } from './protections.ts';
 export { isNonstandard, maySplitQuorum, standardKey } from './quorum-keys.ts';
+export { ensembleOptions, replicaOptions, tuningOf } from './replica-options.ts';
 export { serverHelp } from './server-help.ts';
 export { modeOf } from './server-mode.ts';
 export type { ServerMode } from './server-mode.ts';

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { tuningOf } from '@corral/member';
+import { tuningOf } from './replica-options.ts';
 import { loadSettings } from './flat-settings.ts';
 import { LiveSettings } from './live.ts';
 

@@ -4,17 +4,8 @@ import { basename, join } from 'node:path';
 import { LogScanner, keptDirs, listedPaths, logFilesIn, snapshotsIn } from '@corral/core/storage';
 import type { HistoryDirs } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
-import {
-  LogReader,
-  NodeFiles,
-  errorCode,
-  isDamage,
-  openSnapshot,
-  readdir,
-  stat,
-  unlessMissing,
-  useFastChecksums,
-} from '@corral/storage';
+import { useFastChecksums } from '@corral/platform';
+import { LogReader, NodeFiles, errorCode, isDamage, openSnapshot, readdir, stat, unlessMissing } from '@corral/storage';
 import type { Archive, StoredSnapshot } from './archive.ts';
 import type { LocalArchive } from './cursor.ts';
 import { failsTrial } from './trial-replay.ts';

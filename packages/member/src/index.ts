@@ -9,7 +9,6 @@ export {
   wordNames,
   wordsFor,
 } from './four-letter/words.ts';
-export { coreOptions } from './host/core-options.ts';
 export { collectGarbage } from './host/garbage.ts';
 export { EngineHost, moment } from './host/host.ts';
 export type { HostParts } from './host/host.ts';
@@ -22,7 +21,6 @@ export {
   restoreAsMember,
 } from './host/member-parts.ts';
 export type { MemberParts } from './host/member-ports.ts';
-export { replicaOptions, tuningOf } from './host/replica-options.ts';
 export { trimHeap } from './host/trim-heap.ts';
 export { NoRoomForSnapshot, readState } from './host/uploaded-state.ts';
 export { compiledAhead, heapFor, limitHeapGrowth, setV8Flags } from './host/v8-flags.ts';

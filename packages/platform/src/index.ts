@@ -2,6 +2,7 @@
 
 export { blockListOf, contains, isAddressOrSubnet, isLocalCaller, isLoopbackAddress } from './addresses.ts';
 export type { AllowedPeers } from './addresses.ts';
+export { useFastChecksums } from './checksums/simd.ts';
 export { explainFileError } from './file-errors.ts';
 export { freeMemory } from './free-memory.ts';
 export { Logger } from './logger.ts';

@@ -4,9 +4,9 @@
 // Changes stay in one server's memory. In a znode they would need a quorum, and a bad value would survive every
 // restart.
 
-import { changesText } from '@corral/config';
+import { changesText, tuningOf } from '@corral/config';
 import type { LiveSettings } from '@corral/config';
-import { clientsMax, tuningOf } from '@corral/member';
+import { clientsMax } from '@corral/member';
 import type { ClientListener, EngineHost } from '@corral/member';
 import type { Logger } from '@corral/platform';
 

@@ -1,7 +1,7 @@
 // Recovers the state from the disk, builds the parts of a server around it, and connects them. Nothing is started here.
 // Parts that need each other get a function, or this object, and read the other part only once the server runs.
 
-import { LiveSettings } from '@corral/config';
+import { LiveSettings, replicaOptions } from '@corral/config';
 import type { Config, LoadedConfig, Membership } from '@corral/config';
 import type { DiskUsage, Probe, ReplicaOptions, Restored } from '@corral/core';
 import { sharedMemory } from '@corral/history';
@@ -23,7 +23,6 @@ import {
   readState,
   reconcileMembership,
   refusalProbe,
-  replicaOptions,
   requestProbe,
   restoreAsMember,
 } from '@corral/member';

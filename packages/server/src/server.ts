@@ -3,17 +3,10 @@
 // Until recovery has succeeded there is no server and nothing runs, so a failure only gives back what it has
 // taken. From then on, a request to stop, an unrecoverable error and a failed start all end in `#stop`.
 
-import { LiveSettings } from '@corral/config';
+import { LiveSettings, replicaOptions } from '@corral/config';
 import type { Config } from '@corral/config';
 import { run, secureStart } from '@corral/core';
-import {
-  checkPortsAreFree,
-  chooseInternals,
-  collectGarbage,
-  replicaOptions,
-  startIndexing,
-  usesInternals,
-} from '@corral/member';
+import { checkPortsAreFree, chooseInternals, collectGarbage, startIndexing, usesInternals } from '@corral/member';
 import type { EngineHost, HeldPorts, HostStatus, MoveOptions } from '@corral/member';
 import { within } from '@corral/platform';
 import type { Logger } from '@corral/platform';

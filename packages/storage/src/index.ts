@@ -2,7 +2,6 @@
 
 export { Autopurge } from './autopurge.ts';
 export { BackupPositions } from './backup-positions.ts';
-export { useFastChecksums } from './checksums/simd.ts';
 export { DataDirInUse, dataDirHolder, lockDataDir, lockDataDirs } from './data-lock.ts';
 export { guardFiles } from './deleted-files.ts';
 export { damagedName, measureDisk, measureVolumes, volumeStates } from './disk-usage.ts';

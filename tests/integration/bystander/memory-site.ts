@@ -3,10 +3,9 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import { loadSettings } from '@corral/config';
+import { loadSettings, tuningOf } from '@corral/config';
 import type { FlatSettings } from '@corral/config';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
-import { tuningOf } from '@corral/member';
 import { MemoryCluster } from '../../../packages/core/src/testing/memory-cluster.ts';
 import type { ClusterNode } from '../../../packages/core/src/testing/memory-cluster.ts';
 import { trickle } from '../../../packages/core/src/testing/slow-link.ts';

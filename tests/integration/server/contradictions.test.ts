@@ -15,9 +15,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ConfigError, loadConfig } from '@corral/config';
+import { ConfigError, loadConfig, replicaOptions } from '@corral/config';
 import { QuorumVerifier, RecoveryRefused } from '@corral/core';
-import { reconcileMembership, replicaOptions, restoreAsMember } from '@corral/member';
+import { reconcileMembership, restoreAsMember } from '@corral/member';
 import { Logger } from '@corral/platform';
 import { startServer } from '@corral/server';
 import { restore } from '@corral/storage';

@@ -1,7 +1,7 @@
 // The world of one run, as scenarios and events see it: servers, two actors, and an operator whom no event targets.
 
 import type { Client, ClientOptions } from '@corral/client';
-import { coreOptions } from '@corral/member';
+import { coreOptions } from '@corral/server/core-options';
 import type { NodeFacts, ServerOptions, TestEnsemble, TestMember, TestServer } from '@corral/testing';
 import { startEnsembleOn, startServerOn } from '@corral/testing/portable';
 import type { CoreOptions, Platform } from '@corral/testing/portable';

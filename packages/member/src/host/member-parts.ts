@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import * as path from 'node:path';
-import { checkMembers } from '@corral/config';
+import { checkMembers, ensembleOptions } from '@corral/config';
 import type { Config, LoadedConfig, Membership } from '@corral/config';
 import { QuorumVerifier, RecoveryRefused, bootMember } from '@corral/core';
 import type { RefusalFacts, ReplicaOptions, Restored, RestoredState } from '@corral/core';
@@ -23,7 +23,6 @@ import type { RecoveryMeans } from '@corral/storage';
 import type { MemberParts } from './member-ports.ts';
 import { PeerAllowlist } from '../net/peer-allowlist.ts';
 import type { HeldPorts } from '../net/peer-network.ts';
-import { ensembleOptions } from './replica-options.ts';
 
 /** This file in an empty data directory means that the ensemble is new and the server has lost nothing. */
 export const initializeFile = (dataLogDir: string): string => `${dataLogDir}/initialize`;

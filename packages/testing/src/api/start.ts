@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { FlatSettings } from '@corral/config';
-import { coreOptions } from '@corral/member';
+import { coreOptions } from '@corral/server/core-options';
 import type { HeldPorts } from '@corral/member';
 import { TcpPort } from '../network/tcp-port.ts';
 import type { PlatformWithPorts } from '../servers/platform.ts';

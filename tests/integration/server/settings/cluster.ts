@@ -1,7 +1,7 @@
 // The effects of the ensemble settings, on a virtual clock.
 
 import type { FlatSettings } from '@corral/config';
-import { coreOptions } from '@corral/member';
+import { coreOptions } from '@corral/server/core-options';
 import { errorCodes } from '@corral/protocol';
 import { ClusterNode, MemoryCluster } from '../../../../packages/core/src/testing/memory-cluster.ts';
 import { bytesOf, open } from '../../../../packages/core/src/testing/test-client.ts';

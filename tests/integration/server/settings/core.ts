@@ -1,11 +1,11 @@
 // The effects of the core's settings on clients, on a virtual clock.
 
 import { createHash } from 'node:crypto';
-import { LiveSettings, loadSettings } from '@corral/config';
+import { LiveSettings, loadSettings, tuningOf } from '@corral/config';
 import type { FlatSettings } from '@corral/config';
 import { SnapshotReader } from '@corral/core';
 import type { RecoveryTarget, ReplicaOptions } from '@corral/core';
-import { coreOptions, tuningOf } from '@corral/member';
+import { coreOptions } from '@corral/server/core-options';
 import { errorCodes, opcodes } from '@corral/protocol';
 import { MemoryReplica } from '../../../../packages/core/src/testing/memory-replica.ts';
 import { multiBody } from '../../../../packages/core/src/testing/multi.ts';

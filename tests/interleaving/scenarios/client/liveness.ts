@@ -2,7 +2,7 @@
 
 import { connect } from '@corral/client';
 import type { Client, Transport } from '@corral/client';
-import { coreOptions } from '@corral/member';
+import { coreOptions } from '@corral/server/core-options';
 import type { TestEnsemble } from '@corral/testing';
 import { startServerOn } from '@corral/testing/portable';
 import { countWarnings, promptly } from '../../contracts/promptness.ts';

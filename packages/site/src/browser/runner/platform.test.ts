@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { coreOptions } from '@corral/member';
+import { coreOptions } from '@corral/server/core-options';
 import { startEnsembleOn, startServerOn, testSettings } from '@corral/testing/portable';
 import { pagePlatform } from './platform.ts';
 

@@ -1,11 +1,11 @@
-// The options of a member that lives in memory, as in the test kit.
+// The options of a member that lives in memory, as in the test kit. It is an entry of its own, which is not published, so
+// that a test loads no sockets, files or HTTP.
 
 import { basename } from 'node:path';
-import { ConfigError, hasClientTls, hasMemberTls, loadSettings } from '@corral/config';
+import { ConfigError, ensembleOptions, hasClientTls, hasMemberTls, loadSettings, replicaOptions } from '@corral/config';
 import type { FlatSettings } from '@corral/config';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
 import { clientAcceptor, loadClientKey, loadClientUsers } from '@corral/security';
-import { ensembleOptions, replicaOptions } from './replica-options.ts';
 
 /** Builds the options of an in-memory server, which has no sockets or files and is driven by another program. */
 export function coreOptions(

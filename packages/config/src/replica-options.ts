@@ -1,13 +1,14 @@
 // Translates the configuration into the options of the core.
 
 import { createHash, createHmac, randomBytes } from 'node:crypto';
-import { hasClientTls, learnerMemory, memoryLimits, requiredSchemes, twoTreesCapacity } from '@corral/config';
-import type { Config, Membership } from '@corral/config';
 import { limits } from '@corral/protocol';
 import type { SaslAcceptor } from '@corral/protocol';
 import type { EnsembleOptions, HandshakeLimits, ReplicaOptions, Tuning } from '@corral/core';
-import { freeMemory } from '@corral/platform';
-import { useFastChecksums } from '@corral/storage';
+import { freeMemory, useFastChecksums } from '@corral/platform';
+import { hasClientTls, requiredSchemes } from './check-security.ts';
+import type { Config } from './load.ts';
+import type { Membership } from './members.ts';
+import { learnerMemory, memoryLimits, twoTreesCapacity } from './memory-limits.ts';
 
 /** Apache gives a standalone server the number 1 in its session ids. */
 const standaloneSessionServerId = 1;
