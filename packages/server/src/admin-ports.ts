@@ -25,7 +25,10 @@ export class AdminPorts {
     const { config, facts, security, audit, logger } = this.#parts;
     if (!config.adminEnabled && !config.metricsProvider.endsWith('PrometheusMetricsProvider')) return [];
     const { startAdminServer, startMetricsServer, startSecureMetricsServer } = await import('@corral/admin');
-    if (config.adminEnabled && config.consoleMode !== 'off') this.api = await this.#newApi();
+    if (config.adminEnabled && config.consoleMode !== 'off') {
+      const { newApi } = await import('./console-api.ts');
+      this.api = newApi(this.#parts, this.#requestFailed);
+    }
 
     const { adminTls, metricsTls } = security;
     const options = {
@@ -81,21 +84,6 @@ export class AdminPorts {
     } catch (error) {
       if (!this.#isClosed) reportClosedPort(error, config, logger);
     }
-  }
-
-  async #newApi(): Promise<Api> {
-    const { facts, host, listener, security, audit } = this.#parts;
-    const { Api } = await import('@corral/admin');
-    return new Api({
-      facts,
-      host,
-      listener,
-      audit: audit?.record,
-      recentAudit: audit?.recent ?? [],
-      saslUsers: security.userNames,
-      holders: security.clientHolders,
-      onError: this.#requestFailed,
-    });
   }
 
   readonly #requestFailed = (error: unknown): void => {
