@@ -36,7 +36,6 @@ export {
   totalCapacity,
   treeCapacity,
   treeWarningShare,
-  twoTreesCapacity,
 } from './memory-limits.ts';
 export type { AvailableMemory } from './memory-limits.ts';
 export { bareKey, byKey, isSecretKey, meaningOf, nearestKey } from './names.ts';
@@ -47,7 +46,7 @@ export { ensembleOptions, replicaOptions, tuningOf } from './replica-options.ts'
 export { serverHelp } from './server-help.ts';
 export { modeOf } from './server-mode.ts';
 export type { ServerMode } from './server-mode.ts';
-export type { IgnoredKey, Origin, Setting, Status } from './setting.ts';
+export type { Setting } from './setting.ts';
 export { consoleLevels, memberUrlOf, parseConsoleUsers } from './settings-console.ts';
 export type { ConsoleLevel } from './settings-console.ts';
 export { ignoredKeys } from './settings-ignored.ts';
@@ -59,4 +58,3 @@ export type { SettingName } from './settings.ts';
 export { rows } from './sources.ts';
 export { checkMembers } from './startup-mode.ts';
 export { Secret, boolean, secretPlaceholder } from './value-types.ts';
-export type { Kind } from './value-types.ts';

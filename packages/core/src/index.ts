@@ -6,30 +6,22 @@ export { SnapshotNode } from './log/snapshot-node.ts';
 // Transaction logs, snapshots and recovery.
 export * from './storage.ts';
 export type { TxnRecord } from './log/txn-codec.ts';
-export type { LogEnd, LogRecord, LogSource } from './log/log-scanner.ts';
+export type { LogEnd, LogRecord } from './log/log-scanner.ts';
 export type { NamedFile } from './log/file-names.ts';
-export type { SnapshotEnding, SnapshotForm } from './log/snapshot-writer.ts';
 export type { SnapshotSink, SnapshotSummary } from './log/snapshot-reader.ts';
 export type { RecoveryOptions, RecoveryResult, RecoveryTarget } from './log/recovery-types.ts';
 export type { RefusalFacts } from './log/recovery-refused.ts';
-export { truncateHistory } from './log/truncate.ts';
-export { retireHistory } from './log/retire-history.ts';
 export { epochMarks, readHistoryIdFile, restoreEpochs, writeEpochFile } from './log/epoch-files.ts';
-export type { EpochNumbers } from './log/epoch-files.ts';
-export { restoreMember } from './log/restore-member.ts';
-export type { RestoredMember } from './log/restore-member.ts';
 export { isSetAside, setAside } from './log/set-aside.ts';
 export type { HistoryDirs } from './log/files.ts';
 export { rosterFile } from './log/roster-file.ts';
 export { decidePurge } from './log/purge.ts';
-export type { PurgeDecision, PurgeInput } from './log/purge.ts';
 export type { DiskPlan, DiskPolicy, DiskUsage, MeasuredAside, MeasuredFile, Volume } from './log/disk-plan.ts';
 // Startup, and the code that connects the core to a disk, a clock and a network.
 export { bootMember, bootStandalone, secureStart } from './hosting/boot.ts';
-export type { MemberBoot, Restored, StandaloneBoot } from './hosting/boot.ts';
+export type { MemberBoot, Restored } from './hosting/boot.ts';
 export { compactHistory } from './hosting/compact.ts';
 export { ConfigFiles } from './hosting/config-files.ts';
-export type { ConfigKind } from './hosting/config-files.ts';
 export { Disk } from './hosting/disk.ts';
 export { DiskBudget } from './hosting/disk-budget.ts';
 export type { BudgetEvent, BudgetParts } from './hosting/disk-budget.ts';
@@ -38,13 +30,12 @@ export { ValuesDropped } from './tree/slab.ts';
 export { LogWriter } from './hosting/log-writer.ts';
 export { MemoryDisk } from './hosting/memory-disk.ts';
 export { PlainFiles, PlainStorage } from './hosting/plain-disk.ts';
-export type { Effort, PlainDisk, Schedule } from './hosting/plain-disk.ts';
+export type { PlainDisk, Schedule } from './hosting/plain-disk.ts';
 export { goodSnapshots, obsoleteFiles, purge } from './hosting/purge.ts';
 export { Shell } from './hosting/shell.ts';
-export type { Observer, ShellParts } from './hosting/shell.ts';
-export { run, wait } from './hosting/steps.ts';
-export type { Steps, Task } from './hosting/steps.ts';
-export type { LogFile, Net, NewFile, Storage, Time } from './hosting/storage.ts';
+export { run } from './hosting/steps.ts';
+export type { Task } from './hosting/steps.ts';
+export type { LogFile, NewFile, Storage, Time } from './hosting/storage.ts';
 export { writeAtomically, writeSnapshot } from './hosting/atomic-file.ts';
 export type { Compression, StoredFile } from './hosting/atomic-file.ts';
 // The server engines.
@@ -53,24 +44,20 @@ export { Replica } from './engine/replica.ts';
 export { Member } from './engine/member.ts';
 export type { Recovered } from './engine/member.ts';
 export type { LeaderAccess } from './contract/clients.ts';
-export type { EnsembleOptions, Epochs, IncomingSnapshot, Proposer, Role } from './zab/zab.ts';
+export type { EnsembleOptions, IncomingSnapshot, Proposer, Role } from './zab/zab.ts';
 export type { RoleParts, Roles } from './zab/role-parts.ts';
 export type { ZabNode } from './zab/zab-node.ts';
 export type { Obstacle } from './zab/election/safety/obstacles.ts';
 export { RepeatedNotes } from './zab/throttled-log.ts';
 export type { Decision } from './zab/decision-trace.ts';
 export { QuorumVerifier } from './zab/quorum.ts';
-export { nextConfig, votersOf } from './zab/leading/reconfiguration.ts';
+export { votersOf } from './zab/leading/reconfiguration.ts';
 export { snapshotBytesOf, snapshotOf } from './state/snapshots.ts';
 export type {
   CachedAnswers,
   ClientOrigin,
   DiskOp,
   EnsembleHost,
-  EnsembleInput,
-  EnsembleNote,
-  EpochFile,
-  Host,
   Input,
   InputBody,
   Limit,
@@ -110,7 +97,7 @@ export type {
   SessionProbe,
 } from './contract/probe.ts';
 export { originOf, stamped } from './contract/effects.ts';
-export type { ReplicaStats, Spread } from './contract/stats.ts';
+export type { ReplicaStats } from './contract/stats.ts';
 export { shownIdentity } from './pipeline/context/audit.ts';
 export { watchBytes, watchKinds } from './watches/watch-table.ts';
 export type { Connection } from './pipeline/connection/connection.ts';

@@ -4,8 +4,7 @@ export { JuteReader } from './jute/reader.ts';
 export { copyBytes, intAt } from './jute/bytes.ts';
 export { JuteWriter } from './jute/writer.ts';
 export { decodeText, encodeText, isAscii } from './jute/text.ts';
-export { bool, bytes, empty, int, long, longNumber, record, text, vector } from './jute/record.ts';
-export type { Codec, Infer } from './jute/record.ts';
+export type { Infer } from './jute/record.ts';
 export * as records from './client/records.ts';
 export * as keeper from './client/keeper.ts';
 export type { Acl, Stat } from './client/records.ts';
@@ -21,9 +20,9 @@ export {
 } from './client/constants.ts';
 export type { CreateMode, EventType } from './client/constants.ts';
 export { opName, opNames, opcodes, ops } from './client/ops.ts';
-export type { Access, OpName, OpRequest, OpResponse, OpRow } from './client/ops.ts';
+export type { OpName, OpRequest, OpResponse, OpRow } from './client/ops.ts';
 export { ProtocolError, errorCodes, errorName, errorTable } from './base/errors.ts';
-export type { ErrorCode, ErrorName } from './base/errors.ts';
+export type { ErrorName } from './base/errors.ts';
 export { digestVersion } from './base/digest.ts';
 export type { DigestHalves } from './base/digest.ts';
 export { limits } from './base/limits.ts';
@@ -76,7 +75,7 @@ export {
   zxidOf,
   zxidZero,
 } from './base/zxid.ts';
-export type { Brand, Epoch, SessionId, Zxid } from './base/zxid.ts';
+export type { Epoch, SessionId, Zxid } from './base/zxid.ts';
 export { accelerateAdler32, adler32 } from './checksums/adler32.ts';
 export { crc32, crc32OfView } from './checksums/crc32.ts';
 export { isRecord, parseJson } from './base/strict-json.ts';
@@ -84,7 +83,7 @@ export { aclProblem, hasMaskedHash } from './client/acl-checks.ts';
 export { isOpenAcl, openAcl, permOfLetter, permText, readAcls, writeAcls } from './client/acl.ts';
 // The protocols between servers.
 export { PacketReader, beginPacket, endPacket, packetNames, packetTypes, writePacket } from './quorum/packet.ts';
-export type { Id, PacketName, QuorumPacket } from './quorum/packet.ts';
+export type { PacketName, QuorumPacket } from './quorum/packet.ts';
 export {
   learnerProtocolVersion,
   readAckEpoch,
@@ -115,18 +114,9 @@ export {
   writeRevalidateRequest,
   writeTouches,
 } from './quorum/bodies.ts';
-export type {
-  ForwardedRequest,
-  HandOver,
-  InformAndActivate,
-  LearnerInfo,
-  RevalidateReply,
-  RevalidateRequest,
-  Touch,
-} from './quorum/bodies.ts';
+export type { ForwardedRequest, HandOver, LearnerInfo } from './quorum/bodies.ts';
 export {
   ballotNone,
-  electionLimits,
   notificationEnd,
   parseInitialMessage,
   readNotification,
@@ -147,7 +137,7 @@ export type { LeaseMessage } from './quorum/lease.ts';
 export { formatHostPort } from './quorum/host-port.ts';
 export type { HostPort } from './quorum/host-port.ts';
 export { EnsembleConfigError, clientAddressesOf, formatMember, parseMember } from './quorum/member.ts';
-export type { Member, MemberAddress, MemberRole } from './quorum/member.ts';
+export type { Member, MemberRole } from './quorum/member.ts';
 export { formatEnsembleConfig, parseEnsembleConfig, sameMembers } from './quorum/ensemble-config.ts';
 export type { EnsembleConfig } from './quorum/ensemble-config.ts';
 export type {

@@ -32,8 +32,19 @@ const table = (head: readonly string[], body: readonly (readonly string[])[]): s
   ...body.map(tableRow),
 ];
 
+interface SettingsTables {
+  readonly chapters: readonly {
+    readonly title: string;
+    readonly settings: readonly (Omit<Setting<unknown>, 'default'> & {
+      readonly default: ReturnType<typeof fallbackOf>;
+    })[];
+  }[];
+  readonly ignoredKeys: typeof ignoredKeys;
+  readonly words: Readonly<Record<'everyone' | 'local', ReturnType<typeof wordsFor>>>;
+}
+
 /** The data of the settings reference. tools/settings-page.mjs writes the page in each language. */
-export const settingsTables = {
+export const settingsTables: SettingsTables = {
   chapters: Object.entries(chapters).map(([title, chapter]) => ({
     title,
     settings: Object.values<Setting<unknown>>(chapter).map((row) => ({ ...row, default: fallbackOf(row) })),
