@@ -119,10 +119,24 @@ it('has every text in Chinese', () => {
 });
 
 it('keys the reasons and the advice in Chinese by texts that the server still has', () => {
-  const directory = new URL('../../server/src/', import.meta.url);
-  const source = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+  const directory = new URL('../../', import.meta.url);
+  const filesOf = (dir: string) =>
+    readdirSync(new URL(dir, directory), { recursive: true, encoding: 'utf8' }).map((file) => dir + file);
+  const source = [
+    'platform',
+    'admin-client',
+    'member',
+    'doctor',
+    'admin',
+    'config',
+    'security',
+    'storage',
+    'history',
+    'server',
+  ]
+    .flatMap((name) => filesOf(`${name}/src/`))
     .filter((file) => /(?<!\.test)\.ts$/.test(file))
-    .concat('../../cli/src/commands/console/survey.ts')
+    .concat('cli/src/commands/console/survey.ts')
     .map((file) => readFileSync(new URL(file, directory), 'utf8'))
     .join('\n');
   // The server fills in numbers at run time.

@@ -1,5 +1,5 @@
 // The one parser for the times and zxids that users give (docs/reference/times.md). A `read` function returns the
-// value, or a message for the user. It is a separate entry, so that the CLI parses options without loading the server.
+// value, or a message for the user.
 
 import { readTimestamp } from './timestamp.ts';
 

@@ -22,7 +22,7 @@ import {
   wordsFor,
 } from '@corral/member';
 
-const generated = '<!-- Written by `npm run docs` from the tables in packages/server/src. Do not edit. -->';
+const generated = '<!-- Written by `npm run docs` with packages/server/src/reference.ts. Do not edit. -->';
 
 const cell = (text: string): string => text.replace(/\|/g, '\\|');
 const tableRow = (cells: readonly string[]): string => `| ${cells.map(cell).join(' | ')} |`;

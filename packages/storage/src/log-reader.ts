@@ -1,5 +1,5 @@
 // Reads the transaction logs of a data directory by zxid. Where the live logs have a hole, it uses those that were kept
-// across a SNAP or fetched from another member. history/cursor.ts decides whether the result is complete.
+// across a SNAP or fetched from another member. The cursor of `history` decides whether the result is complete.
 
 import { join } from 'node:path';
 import { keptDirs, logFilesIn } from '@corral/core/storage';

@@ -64,6 +64,6 @@ it('an ensemble in memory loads neither the simulator nor the sockets and files 
   const { stdout } = await evaluate(program);
   const loaded = stdout.trim().split(' ');
   expect(loaded.filter((url) => url.endsWith('/core/dist/engine/member.js'))).toHaveLength(1);
-  const unwanted = /\/(sim|server)\/dist\/(index|host\/host)\.js$|\/server\/dist\/(storage|http|four-letter|metrics)\//;
+  const unwanted = /\/(sim|server)\/dist\/index\.js$|\/packages\/(storage|history|member|doctor|admin|authority)\//;
   expect(loaded.filter((url) => unwanted.test(url))).toEqual([]);
 });

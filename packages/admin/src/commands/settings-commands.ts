@@ -1,4 +1,4 @@
-// Admin commands that show settings and change the hot ones. config/live.ts does the work.
+// Admin commands that show settings and change the hot ones. `LiveSettings` does the work.
 
 import { ConfigError, changesText } from '@corral/config';
 import type { ServerStatus } from '@corral/member';

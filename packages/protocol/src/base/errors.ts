@@ -64,8 +64,6 @@ export const errorCodes = Object.fromEntries(Object.entries(errorTable).map(([na
   readonly [N in ErrorName]: (typeof errorTable)[N]['code'];
 };
 
-export type ErrorCode = (typeof errorTable)[ErrorName]['code'];
-
 const namesByCode = new Map<number, ErrorName>(
   (Object.keys(errorTable) as ErrorName[]).map((name) => [errorTable[name].code, name]),
 );

@@ -1,4 +1,4 @@
-// The routes about settings. config/live.ts does the work, as it does for the admin commands.
+// The routes about settings. `LiveSettings` does the work, as it does for the admin commands.
 
 import { ProblemError } from '@corral/api';
 import { ConfigError, changesText } from '@corral/config';
