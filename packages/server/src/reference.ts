@@ -36,7 +36,7 @@ interface SettingsTables {
   readonly chapters: readonly {
     readonly title: string;
     readonly settings: readonly (Omit<Setting<unknown>, 'default'> & {
-      readonly default: ReturnType<typeof fallbackOf>;
+      readonly default: string;
     })[];
   }[];
   readonly ignoredKeys: typeof ignoredKeys;
