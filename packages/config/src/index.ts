@@ -27,7 +27,6 @@ export type { Membership } from './members.ts';
 export { memberConfigFile } from './membership.ts';
 export {
   availableMemory,
-  learnerMemory,
   memoryLimits,
   replayRoom,
   restoreRoom,
