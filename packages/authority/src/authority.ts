@@ -4,7 +4,7 @@ import 'reflect-metadata'; // must be imported before @peculiar/x509
 import { KeyObject, createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
-import { library, tags } from '@corral/security';
+import { derOfInteger } from '@corral/security';
 
 /** A certificate and its private key, in PEM. */
 export interface Credentials {
@@ -108,8 +108,7 @@ export async function issue(
  * does not pass for the newer one.
  */
 function listNumber(count: number): x509.Extension {
-  const bytes = Buffer.from(library().integerToDer(count).getBytes(), 'latin1');
-  return new x509.Extension('2.5.29.20', false, Uint8Array.of(tags.integer, bytes.length, ...bytes));
+  return new x509.Extension('2.5.29.20', false, derOfInteger(count));
 }
 
 /** Creates a CRL with `certs` and the entries of the CRL `before`. It expires with the CA. */

@@ -1,10 +1,10 @@
 // Keys, certificates, users, Kerberos and the audit log of a server.
 
-export { library, tags } from './asn1.ts';
 export { AuditLog } from './audit-log.ts';
 export type { RecentEvent } from './audit-log.ts';
 export { chainOf, dropsCa } from './chains.ts';
 export type { Chain } from './chains.ts';
+export { derOfInteger } from './der-integer.ts';
 export { daysUntil, warningDays } from './expiry.ts';
 export { Holders, saslUsersOf } from './holders.ts';
 export type { Holder } from './holders.ts';
