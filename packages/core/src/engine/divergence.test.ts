@@ -34,6 +34,19 @@ const errors = (node: ClusterNode): string[] =>
 const mismatches = (node: ClusterNode): number => node.member.pipeline.ctx.stats.digestMismatches;
 
 describe('a member whose tree differs from its leader', () => {
+  test('is replaced at once if only the last transaction of a DIFF shows the difference', () => {
+    const { cluster, leader, others } = started();
+    const [odd] = others;
+    const writer = leader.connect();
+    corrupt(odd);
+    odd.isHeld = true;
+    writer.create('/b');
+    odd.zab.leave('the test has cut it off');
+    odd.isHeld = false;
+    for (let ms = 0; ms < 4 * tickMs && mismatches(odd) === 0; ms += 10) cluster.pass(10);
+    expect([mismatches(odd), states(cluster).size]).toEqual([3, 1]);
+  });
+
   for (const [kind, observers, index] of [
     ['follower', 0, 0],
     ['observer', 1, 2],

@@ -65,6 +65,11 @@ export class LearnerState {
     return ++this.#mismatch.differing >= mismatchesMax && divergence.found(this.#leader, zxid);
   }
 
+  /** Call once clients are served. Until then, a doubt could neither withhold their replies nor cause transactions. */
+  renewDoubt(): void {
+    if (this.#mismatch !== undefined) this.#app.doubt();
+  }
+
   #clearMismatch(): void {
     if (this.#mismatch === undefined) return;
     const fields = { leader: this.#leader, zxid: formatZxid(this.#mismatch.zxid) };

@@ -235,6 +235,7 @@ export class Learner implements Role {
     local.stats.synchronized(this.kind, local.now - this.timeout.since);
     node.established(this.kind, epoch);
     this.lease.begin(() => app.follow(this.#link, this.leader));
+    this.#state.renewDoubt();
     app.clients.resubmit();
     this.#observeLag(0);
     this.#acceptance.acknowledge(this.kind);
