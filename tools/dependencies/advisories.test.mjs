@@ -6,8 +6,8 @@ test.each([
   ['an indirect one', true, 'high', ['find-my-way']],
   ['an addon of another platform', true, 'high', ['@koromix/koffi-darwin-arm64']],
   ['a library of the console', true, 'critical', ['preact']],
-  ['both the copy of a tool and ours', true, 'high', ['knip/node_modules/yaml', 'yaml']],
-  ['only the copy of a tool', false, 'high', ['knip/node_modules/yaml']],
+  ['both the copy of a tool and ours', true, 'high', ['sucrase/node_modules/commander', 'commander']],
+  ['only the copy of a tool', false, 'high', ['sucrase/node_modules/commander']],
   ['the bundler', false, 'critical', ['vite']],
   ['a small flaw of a shipped package', false, 'low', ['fastify']],
 ])('an advisory for %s is reported, and blocks: %s', (_, blocks, severity, places) => {

@@ -67,7 +67,8 @@ const starts: readonly (readonly [string, Record<string, string>, string, string
   ['a list of nothing but blanks', { ...id, [file]: '\n \n# x\n' }, named, /no server.N line/],
   ['a list with a version only', { ...id, [file]: 'version=100000003\n' }, named, /no server.N line/],
   ['a list that is missing', id, named, /dynamic.100000003: there is no such file/],
-  ['a list that is garbage', { ...id, [file]: '\0\0\0\0' }, named, /dynamic.100000003:1: .*expected only server.N/],
+  ['a list that is garbage', { ...id, [file]: 'garbage' }, named, /dynamic.100000003:1: .*expected only server.N/],
+  ['a list of zeros', { ...id, [file]: '\0\0\0\0' }, named, /dynamic.100000003:1: not UTF-8 text/],
   ['a list cut inside its first line', { ...id, [file]: 'server.1=h1:2' }, named, /dynamic.100000003:1/],
   ['a list cut inside a later line', { ...id, [file]: `${line(1)}server.2=` }, named, /dynamic.100000003:2/],
   [
