@@ -1,4 +1,6 @@
 // The columns of the settings table, and helpers to write its rows. The rows themselves: settings.ts.
+//
+// A schema library would only validate: sources, precedence and the reference would still be our code.
 
 import type { Kind } from './value-types.ts';
 

@@ -2,8 +2,6 @@
 // checks, the Config type, --help and docs/reference/settings.md all come from here. Read by load.ts.
 //
 // A setting's description says where its default differs from Apache's. Each object below is a documentation section.
-//
-// A schema library would only validate: sources, precedence and the reference would still be our code.
 
 import { fullLimits } from './memory-limits.ts';
 import {

@@ -66,21 +66,20 @@ export class Learner implements Role {
   isEnding = false;
 
   constructor(parts: RoleParts, leader: number, kind: 'following' | 'observing') {
-    const { local } = parts;
-    this.#local = local;
+    this.#local = parts.local;
     this.#parts = parts;
     this.leader = leader;
     this.kind = kind;
     this.#state = new LearnerState(parts, leader);
     this.#succession = new Succession(parts, leader, kind);
-    this.#dial = new LeaderDial(local, parts.node, leader);
+    this.#dial = new LeaderDial(parts.local, parts.node, leader);
     this.#discovery = new Discovery(parts, this.#link, this.#intake);
     this.#acceptance = new Acceptance(parts, this.#link);
     this.lease = new LearnerLease(parts, this.#link, leader);
     this.#lag = new Lag(parts, this.#link, this.#acceptance, this.lease, leader);
     this.sync = new Synchronization(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
     this.#sessions = new SessionPackets(parts, this.#link);
-    this.timeout = new LeaderTimeout(local);
+    this.timeout = new LeaderTimeout(parts.local);
   }
 
   start(): void {
