@@ -136,6 +136,8 @@ export class MutantLab {
       platform: 'node',
       tsconfig: false,
       treeshake: false,
+      // The server's logger would load these, but a mutant never opens one.
+      external: ['pino', 'pino-pretty'],
       checks: { bundlerTimings: false },
       plugins: [
         {
