@@ -40,6 +40,8 @@ it.each([
 it.each([
   ['the next leader repeats an uncommitted setACL', 141113203, undefined],
   ['a member without leases wakes, and answers pings while their session expires', 1560290833, undefined],
+  ['late timers delay an expiry', 1560405113, undefined],
+  ['a follower begins to serve and follows a handover in one step', 1560407395, undefined],
   ['a new ensemble serves without the aged data', 141108409, 'threads=2,visitors=3'],
 ])('no rule breaks when %s', (_, seed, knobs) => {
   expect(runSeed(seed, { knobs }).verdict, reproduction(seed, { knobs })).toBe('pass');

@@ -10,7 +10,7 @@ import { root } from '../../harness/places.ts';
 const packages = join(root, 'packages');
 /** Globals that every browser has. */
 const common =
-  'TextEncoder TextDecoder AbortController AbortSignal URL crypto performance setTimeout clearTimeout queueMicrotask';
+  'TextEncoder TextDecoder AbortController AbortSignal URL crypto performance setTimeout clearTimeout queueMicrotask btoa';
 const context = createContext(
   Object.fromEntries(common.split(' ').map((name) => [name, globalThis[name as keyof typeof globalThis]])),
 );

@@ -31,6 +31,9 @@ export class HandoverChecker {
   readonly #successors = new Map<number, number>();
   /** Learners that have confirmed a handover and must forward no more requests, by connection id. */
   readonly #holding = new Map<number, { readonly sid: number; readonly epoch: number }>();
+  /** The connections on which a leader has sent UPTODATE, and by server the last epoch in which it has acknowledged one. */
+  readonly #upToDate = new Set<number>();
+  readonly #followedIn = new Map<number, number>();
 
   constructor(ghost: Ghost, knobs: Knobs) {
     this.#knobs = knobs;
@@ -38,6 +41,8 @@ export class HandoverChecker {
   }
 
   sent({ name, packet, isFromLeader, connection, learner, leader, epoch }: SentPacket): void {
+    if (name === 'upToDate') this.#upToDate.add(connection);
+    if (name === 'ack' && this.#upToDate.delete(connection)) this.#followedIn.set(learner.sid, epoch);
     if (!isFromLeader) {
       if (name === 'handOver') this.#holding.set(connection, { sid: learner.sid, epoch });
       else if ((name === 'request' || name === 'revalidate') && this.#holding.has(connection))
@@ -63,10 +68,12 @@ export class HandoverChecker {
   /** Checks the client connections that a server keeps between epochs. `now` is on that server's clock. */
   stepped(sid: number, machine: Machine, now: number): void {
     const term = this.#terms.get(machine);
-    // A leader that is no longer a voter serves and resigns in one step.
-    const hasLed =
-      term?.end !== undefined && machine.epoch > term.epoch && this.#ghost.established.get(machine.epoch) === sid;
-    if (machine.isServing || hasLed) {
+    // A leader that is no longer a voter serves and resigns in one step, and so may its learners.
+    const hasServed =
+      term?.end !== undefined &&
+      machine.epoch > term.epoch &&
+      (this.#ghost.established.get(machine.epoch) === sid || this.#followedIn.get(sid) === machine.epoch);
+    if (machine.isServing || hasServed) {
       if (term !== undefined && term.end === undefined) return;
       if (term?.end?.kept.some(isOpen) === true) this.#continued(sid, machine, term);
       this.#terms.set(machine, { epoch: machine.epoch, isLeader: machine.role === 'leading' });

@@ -11,8 +11,8 @@ import { Holders } from '../sessions/holders.ts';
 import { Life, answersMsMax, leaseMsMax } from '../sessions/life.ts';
 import type { Drill } from './drill.ts';
 
-/** What fast networks and disks, and a late timer, add to a deadline. */
-const slackMs = 120;
+/** What fast networks and disks add to a deadline, with a late timer on both the learner and the leader. */
+const slackMs = 160;
 
 const episodes = [
   ...(['cutOff', 'cutOff', 'cutOff', 'depose', 'depose', 'freeze', 'muteClient', 'moveLate'] as const),
