@@ -12,9 +12,8 @@ const heaps = {
     // It keeps the code of an election while that is unused, because V8 would compile it again while writes wait. And V8's
     // memory reducer, which takes a moderate load for none, would compact the heap while requests wait (garbage.ts).
     old: '--no-flush-bytecode --memory-reducer-gc-count=0',
-    // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak. It is collected
-    // when a quarter is used, because the pause grows with the survivors.
-    young: '--semi-space-growth-factor=64 --minor-gc-task-trigger=25',
+    // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak.
+    young: '--semi-space-growth-factor=64',
   },
 } as const;
 
