@@ -42,6 +42,7 @@ it.each([
   ['a member without leases wakes, and answers pings while their session expires', 1560290833, undefined],
   ['late timers delay an expiry', 1560405113, undefined],
   ['a follower begins to serve and follows a handover in one step', 1560407395, undefined],
+  ['a leader has become writable, and only a learner has the first version of the members', 1560413864, undefined],
   ['a new ensemble serves without the aged data', 141108409, 'threads=2,visitors=3'],
 ])('no rule breaks when %s', (_, seed, knobs) => {
   expect(runSeed(seed, { knobs }).verdict, reproduction(seed, { knobs })).toBe('pass');

@@ -36,6 +36,8 @@ export class Configuration {
    * has met no other members.
    */
   #skipped: Zxid | undefined;
+  /** While `#active` has no version: the first version that another member has stored for the same members. */
+  #numbered: Zxid | undefined;
   readonly #keep: (which: 'next' | 'active', config: EnsembleConfig) => void;
 
   /** `keep` writes a configuration file. It is called after `quorums` is updated. */
@@ -58,20 +60,24 @@ export class Configuration {
 
   /** True if a learner with this version may know of other members than this server does. */
   isBehind(version: number): boolean {
-    if (this.#isFixed || version <= this.quorums.newest.version) return false;
+    if (this.#isFixed || version <= this.quorums.newest.version || version === this.#numbered) return false;
     // The start of an epoch only numbers the members that the operator has listed.
     return this.#skipped === undefined || (version > this.#skipped && !isEpochStart(version));
   }
 
   /**
    * Notes the version in a member's notification if it lists the same members, because a restart forgets what was skipped.
-   * Unlike an adoption, that changes no quorum, so one member's word is enough. It may be the only one that has the version.
+   * Unlike an adoption, that changes no quorum, so one member's word is enough. It may be the only one that has the version,
+   * also after this member's files have become writable.
    */
   announced(text: string | undefined): void {
-    if (this.#skipped === undefined || text === undefined) return;
+    const isUnnumbered = !this.#isFixed && this.#active.version === 0;
+    if ((this.#skipped === undefined && !isUnnumbered) || text === undefined) return;
     try {
       const config = parseEnsembleConfig(text);
-      if (config.version > this.#skipped && sameMembers(config, this.#active)) this.#skipped = config.version;
+      if (!sameMembers(config, this.#active)) return;
+      if (this.#skipped !== undefined && config.version > this.#skipped) this.#skipped = config.version;
+      if (isUnnumbered && config.version > 0 && isEpochStart(config.version)) this.#numbered = config.version;
     } catch (error) {
       if (!(error instanceof EnsembleConfigError)) throw error; // the election reports a malformed one
     }
