@@ -25,7 +25,7 @@ export interface ReadOptions {
 }
 
 /** A node that the walk has found. */
-interface Listed extends Pick<Stat, 'aversion' | 'czxid' | 'dataLength'>, Pick<Described, 'details'> {
+interface Listed extends Pick<Stat, 'aversion' | 'czxid' | 'dataLength' | 'version'>, Pick<Described, 'details'> {
   readonly path: string;
   readonly isEphemeral: boolean;
   readonly acl: readonly Acl[];
@@ -97,7 +97,9 @@ class SubtreeReader {
     try {
       for (let about: Listed | null = node; about !== null; about = await this.#describe(path, false)) {
         const data = await this.#client.get(path, this.#call);
-        if (hasSameAcl(data.stat, about)) return this.#copied(about, data);
+        // The walk may be long past, and a value that was written since may fall under a newer access rule.
+        const isOutdated = about === node && data.stat.version !== node.version;
+        if (!isOutdated && hasSameAcl(data.stat, about)) return this.#copied(about, data);
       }
       return null;
     } catch (error) {
@@ -155,11 +157,11 @@ class SubtreeReader {
 
 function listedOf(
   path: string,
-  { aversion, czxid, dataLength, ephemeralOwner }: Described['stat'] | Stat,
+  { aversion, czxid, dataLength, ephemeralOwner, version }: Described['stat'] | Stat,
   children: readonly string[],
   acl: readonly Acl[],
   details?: Described['details'],
 ): Listed {
   const isEphemeral = ephemeralOwner !== 0n;
-  return { path, isEphemeral, acl, details, aversion, czxid, dataLength, children, copy: undefined };
+  return { path, isEphemeral, acl, details, aversion, czxid, dataLength, version, children, copy: undefined };
 }
