@@ -1,17 +1,21 @@
 // The only place that sets V8's flags (decision 40). They are process-wide, so an embedded server never does.
 
 import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { smallMemoryBytes } from '@corral/config';
 import { hasNodeOption } from '@corral/platform';
 import { usesInternals } from '../net/internals.ts';
+import { collectYoungEarly } from './young-generation.ts';
+import type { Collector } from './young-generation.ts';
 
 // V8 has read --max-semi-space-size before any script runs, so only the growth towards it can be chosen.
 const heaps = {
   small: { old: '--heap-growing-percent=30', young: '--semi-space-growth-factor=1' },
   large: {
-    // It keeps the code of an election while that is unused, because V8 would compile it again while writes wait. And V8's
-    // memory reducer, which takes a moderate load for none, would compact the heap while requests wait (garbage.ts).
-    old: '--no-flush-bytecode --memory-reducer-gc-count=0',
+    // It keeps the code of an election while that is unused, because V8 would compile it again while writes wait. And V8
+    // takes a moderate load for none: it would compact the heap while requests wait (garbage.ts), and collect all of it
+    // after each 8 MB of growth.
+    old: '--no-flush-bytecode --memory-reducer-gc-count=0 --heap-growing-percent=200',
     // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak.
     young: '--semi-space-growth-factor=64',
   },
@@ -34,6 +38,15 @@ export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput.
   setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
+  if (heap === 'large') collectYoungEarly(exposedCollector());
+}
+
+/** Only a context that is made while the flag is set gets the function. */
+function exposedCollector(): Collector {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as Collector;
+  setFlagsFromString('--no-expose-gc');
+  return collect;
 }
 
 /** For a command that plans the writes of a whole subtree. V8 would let garbage grow to several times that plan. */

@@ -1,0 +1,27 @@
+// Keeps the pauses of the young generation short. A collection copies whatever is still in use, twice in all. Left to V8, a
+// moderate load would fill the space for ten seconds, and one pause would copy all connections and watches of that time.
+
+import { performance } from 'node:perf_hooks';
+import { getHeapSpaceStatistics } from 'node:v8';
+
+export type Collector = (options: { readonly type: 'minor' }) => void;
+
+const checkMs = 100;
+/** A collection takes half a millisecond even if nothing survives. */
+const usedBytesMin = 1 << 20;
+/** A thread that is busier keeps the whole space, because the additional collections would cost it throughput. */
+const utilizationMax = 0.8;
+
+const usedBytes = (): number =>
+  getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!.space_used_size;
+
+/** Goes on for the life of the process. */
+export function collectYoungEarly(collect: Collector): void {
+  let before = performance.eventLoopUtilization();
+  setInterval(() => {
+    const now = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(now, before);
+    before = now;
+    if (utilization <= utilizationMax && usedBytes() >= usedBytesMin) collect({ type: 'minor' });
+  }, checkMs).unref();
+}

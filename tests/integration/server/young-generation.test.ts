@@ -1,0 +1,22 @@
+// A server's process must not leave megabytes of new objects for one long pause.
+
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, test } from 'vitest';
+import { root } from '../../harness/places.ts';
+import { run } from '../../harness/process.ts';
+
+const member = pathToFileURL(join(root, 'packages/member/dist/index.js')).href;
+const program = `import(${JSON.stringify(member)}).then(async ({ setV8Flags }) => {
+  setV8Flags('large', {});
+  const used = () => v8.getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_used_size;
+  const kept = [];
+  while (used() < 4e6) kept.push(Array.from({ length: 1000 }, (_, n) => ({ n })));
+  for (let tries = 0; tries < 100 && used() > 2e6; tries++) await new Promise((done) => setTimeout(done, 200));
+  console.log(JSON.stringify({ isEmptied: used() <= 2e6, gc: vm.runInNewContext('typeof gc'), kept: kept.length }));
+})`;
+
+test('new objects leave the young generation long before it is full, and other code gets no gc()', async () => {
+  const output = await run(process.execPath, ['--min-semi-space-size=32', '-e', program]);
+  expect(JSON.parse(output)).toMatchObject({ isEmptied: true, gc: 'undefined' });
+});
