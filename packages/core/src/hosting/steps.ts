@@ -38,9 +38,9 @@ export function run<T>(
       if (step.done === true) return done(undefined, step.value);
       asked.answer = undefined;
       asked.isBusy = true;
-      step.value((...answer) => {
+      step.value((failure, result) => {
         stepped?.();
-        asked.answer = { error: answer[0], value: answer[1] };
+        asked.answer = { error: failure, value: result };
         if (!asked.isBusy) goOn();
       });
       asked.isBusy = false;

@@ -60,14 +60,15 @@ export class OwnClaims {
   /** Releases the sessions that had been silent for their timeout by the time `at`, and closes their connections. */
   releaseSilent(at: number): SessionId[] {
     const released: SessionId[] = [];
-    for (const [id, claim] of this.#claims) {
-      if (claim.dueAt > at) continue;
+    // This runs with each renewal of the lease, and `for` would make garbage for each session.
+    this.#claims.forEach((claim, id) => {
+      if (claim.dueAt > at) return;
       claim.dueAt = (this.#ctx.sessions.get(id)?.touchedAt ?? -Infinity) + claim.timeoutMs;
-      if (claim.dueAt > at) continue;
+      if (claim.dueAt > at) return;
       const connection = this.#sessions.connectionOf(id);
       if (connection !== undefined) refuseClient(this.#ctx, connection, 'silent', { timeoutMs: claim.timeoutMs });
       released.push(id);
-    }
+    });
     for (const id of released) this.#claims.delete(id);
     return released;
   }
