@@ -59,11 +59,12 @@ export const unreadable: NodeState = {
 
 const nodesPerRead = 1024;
 
-/** Reads level by level, so that a missing subtree costs one request. */
+/** Reads level by level, so that a missing subtree costs one request. Targets that should exist are read together. */
 export async function walkLive(
   tree: LiveTree,
   { targets, prunes }: Goal,
   visit: (path: string, node: NodeState) => void,
+  shouldExist = false,
 ): Promise<void> {
   await tree.sync();
   const isPruned = (path: string): boolean => prunes !== undefined && isWithin(path, prunes);
@@ -71,7 +72,7 @@ export async function walkLive(
   const roots = prunes === undefined || targets.has(prunes) ? [] : [prunes];
   await inTurns(targets.keys(), (path) => {
     const parent = parentPath(path);
-    if (path === '/' || !targets.has(parent)) roots.push(path);
+    if (path === '/' || !targets.has(parent) || (shouldExist && prunes === undefined)) roots.push(path);
     else if (below.has(parent)) below.get(parent)!.push(path);
     else below.set(parent, [path]);
   });

@@ -70,10 +70,11 @@ export async function verify(
     const next = skippedCounters.has(path) ? 0 : (counters.get(path)?.next ?? 0);
     if (now.sequence < next) failures.push(`the sequence counter of ${path} is ${now.sequence}, below ${next}`);
   };
-  await walkLive(tree, goal, (path, node) => {
+  const visit = (path: string, node: NodeState): void => {
     live.add(path);
     compare(path, node);
-  });
+  };
+  await walkLive(tree, goal, visit, true);
   await inTurns(goal.targets.keys(), (path) => (live.has(path) ? undefined : compare(path, undefined)));
   if (isTopLost(goal, live)) failures.push(`${goal.top} has been deleted again`);
   if (failures.length > 0) throw new HistoryError('conflict', `the final comparison failed: ${listText(failures)}`);
