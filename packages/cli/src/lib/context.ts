@@ -24,6 +24,9 @@ export interface Context {
   /** Receives the command's results. */
   readonly stdout: {
     write(bytes: Uint8Array | string): unknown;
+    cork?(): void;
+    uncork?(): void;
+    readonly writableNeedDrain?: boolean;
     readonly isTTY?: boolean | undefined;
     readonly fd?: number | undefined;
   };

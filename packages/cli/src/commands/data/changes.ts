@@ -96,6 +96,7 @@ async function follow(
       ports.retry();
     },
   });
+  const { stdout } = context;
   let position: string | undefined;
   for await (const event of events) {
     if (flags.follow && (isSuspended || position === undefined))
@@ -104,10 +105,14 @@ async function follow(
     // When this stream ends, a member that was silent may be the only one left.
     ports.retry();
     ({ position } = event);
-    if (globals.output === 'text') context.stdout.write(eventText(event, chroot));
+    // Events that have arrived together share a system call.
+    stdout.cork?.();
+    setImmediate(() => stdout.uncork?.());
+    if (globals.output === 'text') stdout.write(eventText(event, chroot));
     else await printJson(context, 'ndjson', eventJson(event, chroot));
-    await context.written?.();
+    if (stdout.writableNeedDrain !== false) await context.written?.();
   }
+  await context.written?.();
   if (position !== undefined && globals.output === 'text')
     context.stderr.write(line(`continue with --since ${position}`));
 }
