@@ -78,6 +78,8 @@ const waits = new Samples<readonly number[]>();
 const memory: Record<string, number[]> = {};
 const day: Day = { sizes, seconds, perSecond: Math.ceil(Number(options.rate)) };
 const warmupsMax = tls || neighbors ? 3 : 8;
+const roundsPerTurn = 7;
+const settleMs = Math.min(30_000, 10_000 * seconds);
 
 async function prepare(servers: Servers): Promise<void> {
   console.error(`filling and warming up ${servers.subject.kind}`);
@@ -93,12 +95,17 @@ function lacksRequests(kind: ServerKind, name: string): boolean {
   return totalOf(results.get(`${kind} ${name}`) ?? [], 'requests') < Number(options.requests);
 }
 
+let lastKind: ServerKind | undefined;
+
 /** Round 0 only warms up. */
-async function play(round: number, chosen: readonly string[], all: readonly Servers[]): Promise<void> {
-  for (const servers of inTurn(round, all)) {
-    const { kind } = servers.subject;
+async function playTurn(turn: number, chosen: readonly string[], servers: Servers): Promise<void> {
+  const { kind } = servers.subject;
+  for (let round = turn * roundsPerTurn; round < (turn + 1) * roundsPerTurn; round++) {
     const own = chosen.filter((name) => lacksRequests(kind, name));
-    if (own.length === 0) continue;
+    if (own.length === 0) return;
+    // Corral collects its garbage once it is idle, which would delay Apache's clients.
+    if (lastKind === 'corral' && kind !== 'corral') await pause(settleMs);
+    lastKind = kind;
     for (const [at, played] of (await playRound(own, day, servers)).entries()) {
       const { p50, p99, p999, max, ms, lostSessions, stealCores, idlePercent } = played.result;
       console.error(
@@ -118,7 +125,8 @@ function recordMemory(moment: string, { subject, ensemble }: Servers): void {
 async function measure(all: readonly Servers[]): Promise<void> {
   const playAll = async (chosen: readonly string[]): Promise<void> => {
     const isDone = (): boolean => !kinds.some((kind) => chosen.some((name) => lacksRequests(kind, name)));
-    for (let round = 0; !isDone(); round++) await play(round, chosen, all);
+    for (let turn = 0; !isDone(); turn++)
+      for (const servers of inTurn(turn, all)) await playTurn(turn, chosen, servers);
   };
   for (const servers of all) await prepare(servers);
   await playAll(names.filter((name) => name !== 'sync'));
