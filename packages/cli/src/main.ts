@@ -16,6 +16,11 @@ const isServer = argv[0] === 'server' || calledAs === 'zkServer';
 
 let ignoresClosedStdout = false;
 
+const written = (): Promise<void> =>
+  new Promise((resolve, reject) => {
+    process.stdout.write('', (error) => (error ? reject(error) : resolve()));
+  });
+
 function processContext(): Context {
   let interruption: AbortController | null = null;
   return {
@@ -30,10 +35,14 @@ function processContext(): Context {
       if (umask !== undefined) process.umask(umask);
     },
     stdout: process.stdout,
-    written: () =>
-      new Promise((resolve, reject) => {
-        process.stdout.write('', (error) => (error ? reject(error) : resolve()));
-      }),
+    written,
+    async beforeShortWrite() {
+      const { stdout } = process;
+      if (stdout.writableNeedDrain) await written();
+      if (stdout.writableCorked > 0) return;
+      stdout.cork();
+      setImmediate(() => stdout.uncork());
+    },
     ignoreClosedStdout: () => void (ignoresClosedStdout = true),
     stderr: process.stderr,
     stdin: process.stdin,

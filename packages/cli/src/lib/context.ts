@@ -24,14 +24,13 @@ export interface Context {
   /** Receives the command's results. */
   readonly stdout: {
     write(bytes: Uint8Array | string): unknown;
-    cork?(): void;
-    uncork?(): void;
-    readonly writableNeedDrain?: boolean;
     readonly isTTY?: boolean | undefined;
     readonly fd?: number | undefined;
   };
   /** Resolves once stdout is flushed; rejects on a write error. `queue take` awaits it before acknowledging an item. */
   written?(): Promise<void>;
+  /** Call it before each of many short writes. Those of one turn share a system call, and a slow reader delays them. */
+  beforeShortWrite?(): Promise<void>;
   /** A closed stdout ends a command with exit code 0. One that prints before it changes data must call this first. */
   ignoreClosedStdout?(): void;
   /** Receives notices, prompts and errors. */

@@ -96,7 +96,6 @@ async function follow(
       ports.retry();
     },
   });
-  const { stdout } = context;
   let position: string | undefined;
   for await (const event of events) {
     if (flags.follow && (isSuspended || position === undefined))
@@ -105,12 +104,9 @@ async function follow(
     // When this stream ends, a member that was silent may be the only one left.
     ports.retry();
     ({ position } = event);
-    // Events that have arrived together share a system call.
-    stdout.cork?.();
-    setImmediate(() => stdout.uncork?.());
-    if (globals.output === 'text') stdout.write(eventText(event, chroot));
+    await context.beforeShortWrite?.();
+    if (globals.output === 'text') context.stdout.write(eventText(event, chroot));
     else await printJson(context, 'ndjson', eventJson(event, chroot));
-    if (stdout.writableNeedDrain !== false) await context.written?.();
   }
   await context.written?.();
   if (position !== undefined && globals.output === 'text')
