@@ -8,25 +8,30 @@ import { usesInternals } from '../net/internals.ts';
 import { collectYoungEarly } from './young-generation.ts';
 import type { Collector } from './young-generation.ts';
 
+// It keeps the code of an election while that is unused, because V8 would compile it again while writes wait. And V8's
+// memory reducer, which takes a moderate load for none, would compact the heap while requests wait (garbage.ts).
+const undisturbed = '--no-flush-bytecode --memory-reducer-gc-count=0';
+// It grows in one step, or resident memory would creep up for hours under a steady load, like a leak.
+const inOneStep = '--semi-space-growth-factor=64';
+
 // V8 has read --max-semi-space-size before any script runs, so only the growth towards it can be chosen.
 const heaps = {
   small: { old: '--heap-growing-percent=30', young: '--semi-space-growth-factor=1' },
-  large: {
-    // It keeps the code of an election while that is unused, because V8 would compile it again while writes wait. And V8
-    // takes a moderate load for none: it would compact the heap while requests wait (garbage.ts), and collect all of it
-    // after each 8 MB of growth.
-    old: '--no-flush-bytecode --memory-reducer-gc-count=0 --heap-growing-percent=200',
-    // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak.
-    young: '--semi-space-growth-factor=64',
-  },
+  medium: { old: undisturbed, young: inOneStep },
+  // Under a moderate load, V8 would collect the whole heap after each 8 MB of growth.
+  large: { old: `${undisturbed} --heap-growing-percent=200`, young: inOneStep },
 } as const;
+
+/** Up to this size, the limits on memory leave no room for a heap that is two thirds garbage. */
+const mediumMemoryBytes = 4 * 2 ** 30;
 
 type Heap = keyof typeof heaps;
 
 let areSet = false;
 
 /** V8 keeps the heap small by itself, but only if it sees the limit. */
-export const heapFor = (memoryBytes: number): Heap => (memoryBytes <= smallMemoryBytes ? 'small' : 'large');
+export const heapFor = (memoryBytes: number): Heap =>
+  memoryBytes <= smallMemoryBytes ? 'small' : memoryBytes <= mediumMemoryBytes ? 'medium' : 'large';
 
 /** Call it before data is loaded or a thread starts. Later calls do nothing: Node warns that a change can crash. */
 export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
@@ -38,7 +43,7 @@ export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput.
   setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
-  if (heap === 'large') collectYoungEarly(exposedCollector());
+  if (heap !== 'small') collectYoungEarly(exposedCollector());
 }
 
 /** Only a context that is made while the flag is set gets the function. */
