@@ -2,12 +2,15 @@
 
 import { writeFile } from 'node:fs/promises';
 import { inWindows } from '@corral/client';
-import { range } from './row.ts';
+import { asAdmin, range } from './row.ts';
 import type { Input, Needs, Rows, Site } from './row.ts';
 import { allShapes, fill, onTrees, rewrite, valueOf } from './shapes.ts';
 import type { ShapeName, TreeRow } from './shapes.ts';
 
 const structures: readonly ShapeName[] = ['wide', 'deep'];
+
+/** The limit of memory is stated for 100,000 nodes. */
+const atLimit = { small: 1000 };
 
 const reading = (size: number): Needs => ({ reads: size });
 /** A node's value and its ACL are a request each. */
@@ -36,9 +39,9 @@ function fileRows(format: string): Record<string, TreeRow> {
   const file = ({ dir }: Input): string => `${dir}/tree.${format}`;
   const exportLine = (input: Input): string => `export ${input.root} -f ${file(input)}`;
   const shapes = format === 'json' ? allShapes : (['wide'] as const);
-  const fromFile = { shapes, prepare: (site: Site) => site.corral(exportLine(site)) };
+  const fromFile = { ...atLimit, shapes, prepare: (site: Site) => site.corral(exportLine(site)) };
   return {
-    [`export ${format}`]: { shapes, needs: exporting, command: exportLine },
+    [`export ${format}`]: { ...atLimit, shapes, needs: exporting, command: exportLine },
     [`import ${format}`]: {
       ...fromFile,
       needs: (size) => ({ creates: size }),
@@ -50,7 +53,7 @@ function fileRows(format: string): Record<string, TreeRow> {
 
 /** A line that zkCli and `corral cli` both take. */
 const shellRow = (needs: (size: number) => Needs, line: (input: Input) => string): TreeRow => ({
-  small: 500,
+  small: 100,
   needs,
   command: (input) => `cli ${line(input)}`,
   zkCli: line,
@@ -65,15 +68,14 @@ const onTree = onTrees({
   ephemerals: { needs: reading, command: ({ root }) => `ephemerals ${root}` },
   grep: { shapes: allShapes, needs: reading, command: ({ root }) => `grep id=7 ${root}` },
   'acl set -R': {
-    small: 500,
     shapes: structures,
     needs: settingAcls,
     command: ({ root }) => `acl set -R ${root} world:anyone:cdrwa`,
   },
-  'rm -r': { small: 500, shapes: structures, needs: deleting, command: ({ root }) => `rm -r ${root}` },
+  'rm -r': { shapes: structures, needs: deleting, command: ({ root }) => `rm -r ${root}` },
   'cli ls -R': shellRow(reading, ({ root }) => `ls -R ${root}`),
   'cli deleteall': shellRow(deleting, ({ root }) => `deleteall ${root}`),
-  'cli setAcl -R': { ...shellRow(settingAcls, ({ root }) => `setAcl -R ${root} world:anyone:cdrwa`), small: 300 },
+  'cli setAcl -R': shellRow(settingAcls, ({ root }) => `setAcl -R ${root} world:anyone:cdrwa`),
   ...fileRows('json'),
   ...fileRows('ndjson'),
   ...fileRows('yaml'),
@@ -105,7 +107,7 @@ const onTree = onTrees({
     needs: (size) => ({ sets: size }),
     command: ({ dir }) => `txn ${dir}/txn`,
   },
-  'cp -r': { shapes: allShapes, needs: copying, command: ({ root }) => `cp -r ${root} ${root}-copy` },
+  'cp -r': { ...atLimit, shapes: allShapes, needs: copying, command: ({ root }) => `cp -r ${root} ${root}-copy` },
   'mv -r': {
     small: 30,
     needs: (size) => ({ ...copying(size), deletes: size }),
@@ -113,34 +115,36 @@ const onTree = onTrees({
   },
   // One list of names shows that the large input exceeds a transaction.
   'mv -r, too large': {
+    small: 400,
     mayRefuse: true,
     needs: (size) => (size > 5000 ? { reads: 1 } : { ...copying(size), deletes: size }),
     command: ({ root }) => `mv -r ${root} ${root}-moved`,
   },
   restore: {
+    ...atLimit,
     shapes: allShapes,
     prepare: deleted,
     needs: (size) => ({ reads: size, creates: size }),
-    command: ({ root }) => `restore ${root}`,
+    command: (input) => `restore ${input.root} ${asAdmin(input)}`,
   },
   'restore --at': {
     small: 100,
     prepare: changeAll,
     needs: (size) => ({ reads: 2 * size, sets: size }),
-    command: ({ root }) => `restore ${root} --at ${beforeChange}`,
+    command: (input) => `restore ${input.root} --at ${beforeChange} ${asAdmin(input)}`,
   },
   'export --at': {
     small: 100,
     prepare: changeAll,
     needs: exporting,
-    command: ({ root }) => `export ${root} --at ${beforeChange}`,
+    command: (input) => `export ${input.root} --at ${beforeChange} ${asAdmin(input)}`,
   },
   'diff --from': {
     small: 100,
     mayRefuse: true,
     prepare: changeAll,
     needs: (size) => reading(2 * size),
-    command: ({ root }) => `diff ${root} --from ${beforeChange}`,
+    command: (input) => `diff ${input.root} --from ${beforeChange} ${asAdmin(input)}`,
   },
   undo: {
     small: 50,
@@ -151,17 +155,21 @@ const onTree = onTrees({
       lastChange = zxidOf(zk);
     },
     needs: (size) => ({ reads: size, creates: size }),
-    command: () => `undo ${lastChange}`,
+    command: (input) => `undo ${lastChange} ${asAdmin(input)}`,
   },
-  'history --deleted': { prepare: deleted, needs: reading, command: ({ root }) => `history ${root} --deleted` },
+  'history --deleted': {
+    prepare: deleted,
+    needs: reading,
+    command: (input) => `history ${input.root} --deleted ${asAdmin(input)}`,
+  },
   doctor: { mayRefuse: true, needs: reading, command: () => 'doctor' },
 });
 
-const onChanges = { small: 1000, prepare: rewrite, needs: reading };
+const onChanges = { small: 300, prepare: rewrite, needs: reading };
 
 export const commandRows: Rows = {
   ...onTree,
-  history: { ...onChanges, command: ({ root }) => `history ${root}` },
+  history: { ...onChanges, command: (input) => `history ${input.root} ${asAdmin(input)}` },
   changes: {
     ...onChanges,
     command: ({ root, admin }) => `changes ${root} --since oldest --no-follow --admin ${admin}`,

@@ -1,13 +1,10 @@
 // The commands for backups, snapshots and logs. Their floor is that of a client which reads each node or change.
 
-import { superLogin } from './row.ts';
+import { asAdmin } from './row.ts';
 import type { Input, Needs, Rows, Site } from './row.ts';
 import { onTrees, rewrite } from './shapes.ts';
 
 const reading = (size: number): Needs => ({ reads: size });
-
-/** Behind the link, a command cannot prove that it may read the data files. */
-const asAdmin = ({ admin }: Input): string => `--admin ${admin} --auth digest:${superLogin}`;
 
 const backupLine = (input: Input): string => `backup run ${input.dir}/backup ${asAdmin(input)}`;
 const restoreLine = ({ dir }: Input): string => `backup restore ${dir}/backup --data-dir ${dir}/restored`;
@@ -15,7 +12,6 @@ const saveLine = (input: Input): string => `snapshot save ${input.dir}/snapshot 
 
 /** A row whose input is what other commands have written. */
 const after = (...lines: readonly ((input: Input) => string)[]) => ({
-  small: 400,
   needs: reading,
   async prepare(site: Site): Promise<void> {
     for (const lineOf of lines) await site.corral(lineOf(site));
@@ -41,7 +37,7 @@ const onTree = onTrees({
 });
 
 /** Too few changes for a snapshot, so they are all in the first log. */
-const onLog = { small: 400, prepare: rewrite, needs: reading };
+const onLog = { small: 300, prepare: rewrite, needs: reading };
 
 export const dataFileRows: Rows = {
   ...onTree,

@@ -62,9 +62,19 @@ export const floorRows: Rows = Object.fromEntries([
   [floorRowName('watches'), watchesRow],
 ]);
 
-/** A process's first requests cost more than its later ones, so a price comes from about as many as the job needs. */
-export const sampleSizeOf = ({ small }: Row, count: number): number =>
-  Math.min(100 * small, 10 ** Math.max(1, Math.round(Math.log10(count))));
+/** A process's first requests cost more than its later ones, so a cost comes from the two nearest powers of ten. */
+export async function secondsFor(
+  { small }: Row,
+  count: number,
+  measured: (count: number) => Promise<number>,
+): Promise<number> {
+  const most = 100 * small;
+  if (count >= most) return ((await measured(most)) * count) / most;
+  const below = count < 10 ? 0 : 10 ** Math.floor(Math.log10(count));
+  const above = Math.min(most, Math.max(10, 10 * below));
+  const start = below === 0 ? 0 : await measured(below);
+  return count === below ? start : start + (((await measured(above)) - start) * (count - below)) / (above - below);
+}
 
 export const requestsOf = (needs: Needs): number => kindsOf(needs).reduce((sum, kind) => sum + needs[kind]!, 0);
 

@@ -1,6 +1,6 @@
 // npm run bench -- wide: every command and HTTP route that reads or changes many nodes, and every recipe. Each runs on a small
 // input, on one a hundred times larger, and on the small one over a slow link. A gap is a cost divided by its floor: the raw
-// requests that the job needs, and the start of a command. Exits with 1 if a row fails, has a gap above 3, or takes 500 MB.
+// requests that the job needs, and the start of a process. Exits with 1 if a row fails, has a gap above 3, or takes 500 MB.
 //
 //   --only REGEX     the rows whose names match
 //   --inputs LIST    (link,small,large)
@@ -19,8 +19,8 @@ import { optionsOf } from '../common/options.ts';
 import { processor } from '../common/page.ts';
 import { median } from '../common/samples.ts';
 import { number } from '../common/table.ts';
-import { floorRowName, floorRows, kindsOf, requestsOf, roundTripsOf, sampleSizeOf } from './floor.ts';
-import { Bench, peersOf } from './measure.ts';
+import { floorRowName, floorRows, kindsOf, requestsOf, roundTripsOf, secondsFor } from './floor.ts';
+import { Bench, peersOf, stopSpares } from './measure.ts';
 import type { Peer, Trial } from './measure.ts';
 import {
   beforeTable,
@@ -63,35 +63,36 @@ function trialOf({ small }: Row, input: keyof Outcomes): Trial {
 }
 
 const starting: Row = { small: 1, needs: () => ({}), command: () => 'stat /' };
-const prices = new Map<string, number>();
+const costs = new Map<string, number>();
 
-/** The CPU seconds for each unit of the size, with this checkout. */
-async function priceOf(name: string, row: Row, size: number): Promise<number> {
+/** The CPU seconds with this checkout. */
+async function costOf(name: string, row: Row, size: number): Promise<number> {
   const measure = async (bench: Bench): Promise<number> => {
     const samples: number[] = [];
     while (samples.length < (row === starting ? 5 : 1))
       samples.push(secondsOf(await bench.measure(name, row, { size, linkMs: 0 })));
-    return median(samples) / size;
+    return median(samples);
   };
   const key = `${name} ${size}`;
-  if (!prices.has(key)) prices.set(key, await Bench.with(root, options.limit, measure));
-  return prices.get(key)!;
+  if (!costs.has(key)) costs.set(key, await Bench.with(root, options.limit, measure));
+  return costs.get(key)!;
 }
 
 async function floorOf(row: Row, size: number): Promise<Measured['floor']> {
   const needs = row.needs(size);
-  let seconds = 'command' in row ? await priceOf('start', starting, 1) : 0;
+  let seconds = await costOf('start', starting, 1);
   for (const kind of kindsOf(needs)) {
     const name = floorRowName(kind, row.hasLargeValues);
-    seconds += needs[kind]! * (await priceOf(name, floorRows[name], sampleSizeOf(floorRows[name], needs[kind]!)));
+    seconds += await secondsFor(floorRows[name], needs[kind]!, (count) => costOf(name, floorRows[name], count));
   }
   return { seconds, requests: requestsOf(needs), roundTrips: roundTripsOf(needs) };
 }
 
 async function outcomeOf(bench: Bench, name: string, row: Row, trial: Trial): Promise<Outcome> {
   const floor = await floorOf(row, trial.size);
+  const untimedSeconds = 'command' in row ? 0 : await costOf('start', starting, 1);
   return await bench.measure(name, row, trial).then(
-    (cost) => ({ ...cost, floor }),
+    (cost) => ({ ...cost, untimedSeconds, floor }),
     (error: unknown) => (error as Error).message,
   );
 }
@@ -123,6 +124,7 @@ for (const [name, row] of chosen) {
   const state = failuresOf(result.now).at(0) ?? `gap ${number(worstGap(result.now))}`;
   console.error(`${results.length} of ${chosen.length}, after ${Math.round(process.uptime())} s: ${name}: ${state}`);
 }
+await stopSpares();
 
 const failures = results.flatMap(({ name, now }) => failuresOf(now).map((cause) => `${name} failed: ${cause}`));
 const earlierFailures = results.flatMap(({ name, before = {} }) =>

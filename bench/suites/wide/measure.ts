@@ -49,9 +49,22 @@ const settings = {
   'console.mode': 'write',
   preAllocSize: 16_384,
   'admin.rateLimiterIntervalInMS': 0,
-  'jute.maxbuffer': 16 << 20,
   'DigestAuthenticationProvider.superDigest': `super:${createHash('sha1').update(superLogin).digest('base64')}`,
 };
+
+const startServer = (checkout: string): Promise<Server> =>
+  Server.start({
+    dir: scratchDir(memoryDisk),
+    settings,
+    wrap: ([node, args]) => [node, args.with(0, cliOf(checkout))],
+  });
+
+/** By checkout, the server for the next row. It starts while this row waits for its link or prepares its input. */
+const spares = new Map<string, Promise<Server>>();
+
+export async function stopSpares(): Promise<void> {
+  for (const spare of spares.values()) await (await spare).stop('SIGKILL');
+}
 
 /** Measures one row of one checkout, on a server of its own. */
 export class Bench {
@@ -67,19 +80,20 @@ export class Bench {
   }
 
   static async with<T>(checkout: string, limitSeconds: number, work: (bench: Bench) => Promise<T>): Promise<T> {
-    const dir = scratchDir(memoryDisk);
-    const server = await Server.start({ dir, settings, wrap: ([node, args]) => [node, args.with(0, cliOf(checkout))] });
+    const server = await (spares.get(checkout) ?? startServer(checkout));
+    spares.set(checkout, startServer(checkout));
     try {
       return await work(new Bench(checkout, server, limitSeconds));
     } finally {
       await server.stop('SIGKILL');
-      rmSync(dir, { recursive: true });
+      rmSync(server.dir, { recursive: true });
     }
   }
 
   async measure(name: string, row: Row, { size, linkMs, peer }: Trial): Promise<Cost> {
     const { address, port, adminPort } = this.#server;
     const direct = await this.#prepare(row, size);
+    if (linkMs === 0) await Promise.all(spares.values());
     const link = new SlowLink(linkMs);
     const via = async (to: number): Promise<string> =>
       `${address}:${linkMs === 0 ? to : await link.forClients(address, to)}`;

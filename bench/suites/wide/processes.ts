@@ -40,6 +40,9 @@ function startLimited([program, args]: Command, { limitSeconds }: Limits) {
   return { child, failure };
 }
 
+/** The exit codes for a refusal or a finding, and for a missing node. */
+const refusals: readonly unknown[] = [1, 5];
+
 /** GNU time reports what the process has used when it ends. */
 export async function runCommand([program, args]: Command, limits: Limits): Promise<ClientCost> {
   const report = join(limits.dir, 'usage');
@@ -47,7 +50,7 @@ export async function runCommand([program, args]: Command, limits: Limits): Prom
   child.stdin.end();
   child.stdout.resume();
   const [code] = await ended(child);
-  if (code !== 0 && !(code === 1 && limits.mayRefuse === true)) throw await failure();
+  if (code !== 0 && !(limits.mayRefuse === true && refusals.includes(code))) throw await failure();
   const [user, system, kilobytes] = readFileSync(report, 'utf8').split(' ').map(Number);
   return { seconds: user + system, peakBytes: 1024 * kilobytes, httpRequests: 0 };
 }

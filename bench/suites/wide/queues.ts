@@ -20,7 +20,7 @@ const stored =
     });
   };
 
-const backlog = { small: 500, prepare: stored('items') };
+const backlog = { small: 300, prepare: stored('items') };
 const deadLetters = { small: 100, prepare: stored('dead') };
 const reading = (size: number): Needs => ({ reads: size });
 /** A put, a claim and an acknowledgment, and the read of the item. */

@@ -6,7 +6,7 @@ import { atOnce, callsAt, inTurn, range, shared } from './row.ts';
 import { allShapes, onTrees, valueOf } from './shapes.ts';
 
 const views = 5;
-const changes = 50;
+const changes = 30;
 const text = {
   encode: (value: string) => new TextEncoder().encode(value),
   decode: (data: Uint8Array) => new TextDecoder().decode(data),
@@ -22,6 +22,12 @@ function contended(writes: number, callOf: (kit: Kit, zk: Client) => Call): Prog
     return () => shared(calls, callsAt(kit.size, 2), (call, n) => call(n));
   };
   return { small: 2, needs, program };
+}
+
+/** A contender creates its node, lists the others, watches the one before it, and deletes its node. */
+function inLine(callOf: (kit: Kit, zk: Client) => Call): ProgramRow {
+  const row = contended(2, callOf);
+  return { ...row, needs: (size) => ({ ...row.needs(size), watches: callsAt(size, 2) }) };
 }
 
 /** One client makes as many calls as the size says, a hundred at once. */
@@ -57,23 +63,20 @@ const registerAll = ({ recipes, zk, root, size }: Kit): Promise<void> =>
 
 const locks: Rows = {
   lock: {
-    ...contended(
-      2,
+    ...inLine(
       ({ recipes, root }, zk) =>
         () =>
           recipes.lock(zk, root).run(nothing),
     ),
     peerJob: 'lock',
   },
-  rwLock: contended(
-    2,
+  rwLock: inLine(
     ({ recipes, root }, zk) =>
       (n) =>
         recipes.rwLock(zk, root)[n % 4 === 0 ? 'runWrite' : 'runRead'](nothing),
   ),
   semaphore: {
-    ...contended(
-      2,
+    ...inLine(
       ({ recipes, root }, zk) =>
         async () =>
           (await recipes.semaphore(zk, root, { permits: 3 }).acquire()).release(),
@@ -81,8 +84,7 @@ const locks: Rows = {
     peerJob: 'semaphore',
   },
   election: {
-    ...contended(
-      2,
+    ...inLine(
       ({ recipes, root }, zk) =>
         () =>
           recipes.election(zk, root).run(nothing),
@@ -91,7 +93,8 @@ const locks: Rows = {
   },
   lockAll: {
     small: 10,
-    needs: (size) => ({ writesInTurn: size, deletes: size }),
+    // Each lock is new, so it needs a parent too.
+    needs: (size) => ({ writesInTurn: size, creates: size, reads: size, deletes: size }),
     program:
       ({ recipes, zk, root, size }) =>
       async () =>
@@ -284,7 +287,6 @@ const caches: Rows = {
           ),
     },
     'client.childrenWithData': {
-      small: 500,
       needs: (size) => ({ reads: size }),
       program:
         ({ zk, root }) =>
@@ -293,7 +295,6 @@ const caches: Rows = {
     },
     'client.deleteTree': {
       shapes: ['wide', 'deep'],
-      small: 500,
       needs: (size) => ({ reads: size, deletes: size }),
       program:
         ({ zk, root }) =>

@@ -7,6 +7,8 @@ import type { Cost, Peer } from './measure.ts';
 export type Outcome = Measured | string;
 
 export interface Measured extends Cost {
+  /** The start of a process, for a program that is timed only from its first call on. The floor has it too. */
+  readonly untimedSeconds: number;
   readonly floor: { readonly seconds: number; readonly requests: number; readonly roundTrips: number };
 }
 
@@ -25,7 +27,7 @@ const clientBytesMax = 500e6;
 
 const isMeasured = (outcome: Outcome | undefined): outcome is Measured => typeof outcome === 'object';
 export const secondsOf = ({ clientSeconds, serverSeconds }: Cost): number => clientSeconds + serverSeconds;
-const cpuGap = (measured: Measured): number => secondsOf(measured) / measured.floor.seconds;
+const cpuGap = (measured: Measured): number => (secondsOf(measured) + measured.untimedSeconds) / measured.floor.seconds;
 const tripGap = ({ roundTrips, floor }: Measured): number => roundTrips / floor.roundTrips;
 
 export const failuresOf = (outcomes: Outcomes): string[] =>

@@ -87,7 +87,7 @@ const onTree = onTrees({
   },
 });
 
-const onChanges = { small: 1000, prepare: rewrite, needs: reading };
+const onChanges = { small: 300, prepare: rewrite, needs: reading };
 
 export const routeRows: Rows = {
   ...onTree,
@@ -97,7 +97,7 @@ export const routeRows: Rows = {
     program: changing(({ root, size }) => ({ action: 'import', nodes: linesOf(size), to: root })),
   },
   'GET /changes': { ...onChanges, program: getting((root) => `/changes?path=${root}&after=oldest&follow=false`) },
-  'GET /storage/verify': { ...onChanges, small: 400, program: getting(() => '/storage/verify?name=log.1') },
+  'GET /storage/verify': { ...onChanges, program: getting(() => '/storage/verify?name=log.1') },
   'GET /history': { ...onChanges, small: 100, program: paging((root) => `/history?path=${root}&limit=500`) },
-  'GET /txns': { ...onChanges, small: 100, program: paging(() => '/txns?limit=500', 'from') },
+  'GET /txns': { ...onChanges, program: paging(() => '/txns?limit=500', 'from') },
 };

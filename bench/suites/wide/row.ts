@@ -31,6 +31,9 @@ export interface Input {
   readonly admin: string;
 }
 
+/** Behind the link, a command can neither find the admin port nor prove that it may read the data files. */
+export const asAdmin = ({ admin }: Input): string => `--admin ${admin} --auth digest:${superLogin}`;
+
 /** The means to prepare an input. They use no delayed link. */
 export interface Site extends Input {
   readonly zk: Client;
@@ -79,7 +82,7 @@ export type Row = CommandRow | ProgramRow;
 export type Rows = Readonly<Record<string, Row>>;
 
 /** The calls of a row whose size is something else, such as its clients. The link would take too long with many. */
-export const callsAt = (size: number, small: number): number => (size > small ? 400 : 50);
+export const callsAt = (size: number, small: number): number => (size > small ? 400 : 30);
 
 export const range = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 

@@ -15,10 +15,10 @@ interface Shape {
 }
 
 const shapes = {
-  wide: { small: 1000, bytes: valueBytes, pathOf: (n) => `/node-${n}` },
+  wide: { small: 300, bytes: valueBytes, pathOf: (n) => `/node-${n}` },
   // A binary tree: the digits of a number, after its leading 1, are the way to its node.
-  deep: { small: 200, bytes: valueBytes, pathOf: (n) => (n + 2).toString(2).slice(1).replace(/./g, '/branch-$&') },
-  'large values': { small: 4, bytes: largeValueBytes, pathOf: (n) => `/node-${n}` },
+  deep: { small: 150, bytes: valueBytes, pathOf: (n) => (n + 2).toString(2).slice(1).replace(/./g, '/branch-$&') },
+  'large values': { small: 3, bytes: largeValueBytes, pathOf: (n) => `/node-${n}` },
 } as const satisfies Record<string, Shape>;
 export type ShapeName = keyof typeof shapes;
 export const allShapes = Object.keys(shapes) as ShapeName[];
