@@ -32,7 +32,6 @@ function cellsOf(day: DayResults, name: string, server: string): string[][] {
 }
 
 function basisOf({ pooled }: DayResults): string {
-  if (pooled === undefined) return 'The waits are medians of the rounds.';
   const requests = Math.min(...Object.values(pooled).map((pool) => pool!.requests));
   return `The waits of each row are pooled from at least ${whole(requests)} requests.`;
 }

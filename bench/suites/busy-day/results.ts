@@ -11,8 +11,8 @@ export interface DayResults {
   readonly perSecond: number;
   /** The rounds by server and event, such as `corral snapshot`. */
   readonly results: Readonly<Record<string, readonly Result[] | undefined>>;
-  /** The waits of all rounds together, with the same keys. A stored run may lack them. */
-  readonly pooled?: Readonly<Record<string, Quantiles | undefined>>;
+  /** The waits of all rounds together, with the same keys. */
+  readonly pooled: Readonly<Record<string, Quantiles | undefined>>;
   /** The resident MB of each member, by server and moment, such as `apache restarted`. */
   readonly memory?: Readonly<Record<string, readonly number[] | undefined>>;
 }
@@ -36,9 +36,9 @@ export const medianOf = (rounds: readonly Result[], figure: Figure): number | un
 export const totalOf = (rounds: readonly Result[], figure: Figure): number =>
   rounds.reduce((sum, round) => sum + round[figure], 0);
 
-/** A quantile of all rounds of a server and event, or else the median of theirs. NaN if they did not run. */
-export const waitOf = ({ pooled, results }: DayResults, key: string, figure: keyof Quantiles): number =>
-  pooled?.[key]?.[figure] ?? medianOf(results[key] ?? [], figure) ?? NaN;
+/** A quantile of all rounds of a server and event. NaN if they did not run. */
+export const waitOf = ({ pooled }: DayResults, key: string, figure: keyof Quantiles): number =>
+  pooled[key]?.[figure] ?? NaN;
 
 export const ratioOf = (day: DayResults, name: string, figure: 'p99' | 'p999'): number =>
   waitOf(day, `corral ${name}`, figure) / waitOf(day, `apache ${name}`, figure);
