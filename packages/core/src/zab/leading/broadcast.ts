@@ -148,9 +148,7 @@ export class Broadcast implements Proposer {
     const { history } = this.#local;
     if (this.#isOver) return;
     traceAccepted(this.#local, this.#learners);
-    while (history.committed < this.#proposed) {
-      const target = this.#committable();
-      if (target <= history.committed) break;
+    for (let target = this.#committable(); target > history.committed; target = this.#committable()) {
       const pending = this.#pending.proposed;
       // Stop at a reconfig, because it changes the quorum for later proposals.
       const end = this.#confirmations.before(pending !== undefined && target >= pending.zxid ? pending.zxid : target);
