@@ -129,13 +129,3 @@ it.each([
   const texts = Object.values(server.dump()).filter(({ data }) => data?.includes('eeeee'));
   expect(texts.length).toBeGreaterThan(20);
 });
-
-it('lets puts that begin together share a read of the length, and keeps their order', async () => {
-  const jobs = queue<number>(stage.zk, '/q');
-  await jobs.put(0);
-  const exists = vi.spyOn(withRetries(stage.zk), 'exists');
-  const { signal } = new AbortController();
-  await Promise.all(range(99).map((n) => jobs.put(n + 1, n === 50 ? { signal } : {})));
-  expect(exists).toHaveBeenCalledTimes(3);
-  expect((await jobs.peek()).map(({ value }) => value)).toEqual(range(100));
-});

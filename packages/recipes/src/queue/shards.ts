@@ -31,29 +31,6 @@ export interface Target {
 const shardsOf = (root: string, count: number): string[] =>
   count === 1 ? [join(root, 'items')] : Array.from({ length: count }, (_, n) => join(root, `items-${n}`));
 
-interface Read {
-  readonly signal: AbortSignal | undefined;
-  readonly stat: Promise<Stat | null>;
-}
-
-/** By client and shard, the reads of this round of microtasks. None of them has been sent yet. */
-const newReads = new WeakMap<Client, Map<string, Read>>();
-
-/** Puts that begin together share one read. */
-function statOf(zk: Client, dir: string, signal: AbortSignal | undefined): Promise<Stat | null> {
-  if (!newReads.has(zk)) {
-    newReads.set(zk, new Map());
-    void Promise.resolve().then(() => newReads.delete(zk));
-  }
-  const reads = newReads.get(zk)!;
-  const earlier = reads.get(dir);
-  // Only the latest read is shared, or this put would overtake those in between.
-  const read =
-    earlier !== undefined && earlier.signal === signal ? earlier : { signal, stat: zk.exists(dir, { signal }) };
-  reads.set(dir, read);
-  return read.stat;
-}
-
 /** Without a `count`, it keeps to the first shard that exists, so that a script or a command adds none. */
 export async function chooseShard(
   zk: Client,
@@ -63,7 +40,7 @@ export async function chooseShard(
 ): Promise<Target> {
   const oneOf = async (shards: readonly string[]): Promise<Target> => {
     const dir = shards[Math.floor(zk.clock.random() * shards.length)];
-    return { shards, dir, parent: await statOf(zk, dir, signal) };
+    return { shards, dir, parent: await zk.exists(dir, { signal }) };
   };
   const target = await oneOf(shardsOf(root, count ?? 1));
   if (count !== undefined || target.parent !== null) return target;
