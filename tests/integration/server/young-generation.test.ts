@@ -13,10 +13,10 @@ const program = `import(${JSON.stringify(member)}).then(async ({ setV8Flags }) =
   const kept = [];
   while (used() < 4e6) kept.push(Array.from({ length: 1000 }, (_, n) => ({ n })));
   for (let tries = 0; tries < 100 && used() > 2e6; tries++) await new Promise((done) => setTimeout(done, 200));
-  console.log(JSON.stringify({ isEmptied: used() <= 2e6, gc: vm.runInNewContext('typeof gc'), kept: kept.length }));
+  console.log(JSON.stringify({ isEmptied: used() <= 2e6, kept: kept.length }));
 })`;
 
-test('new objects leave the young generation long before it is full, and other code gets no gc()', async () => {
+test('new objects leave the young generation long before it is full', async () => {
   const output = await run(process.execPath, ['--min-semi-space-size=32', '-e', program]);
-  expect(JSON.parse(output)).toMatchObject({ isEmptied: true, gc: 'undefined' });
+  expect(JSON.parse(output)).toMatchObject({ isEmptied: true });
 });

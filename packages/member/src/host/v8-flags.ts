@@ -1,16 +1,15 @@
 // The only place that sets V8's flags (decision 40). They are process-wide, so an embedded server never does.
 
 import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { smallMemoryBytes } from '@corral/config';
 import { hasNodeOption } from '@corral/platform';
 import { usesInternals } from '../net/internals.ts';
 import { collectYoungEarly } from './young-generation.ts';
-import type { Collector } from './young-generation.ts';
 
 // It keeps the code of an election while that is unused, because V8 would compile it again while writes wait. And V8's
 // memory reducer, which takes a moderate load for none, would compact the heap while requests wait (garbage.ts).
-const undisturbed = '--no-flush-bytecode --memory-reducer-gc-count=0';
+// young-generation.ts needs gc().
+const undisturbed = '--no-flush-bytecode --memory-reducer-gc-count=0 --expose-gc';
 // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak.
 const inOneStep = '--semi-space-growth-factor=64';
 
@@ -43,15 +42,7 @@ export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput.
   setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
-  if (heap !== 'small') collectYoungEarly(exposedCollector());
-}
-
-/** Only a context that is made while the flag is set gets the function. */
-function exposedCollector(): Collector {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as Collector;
-  setFlagsFromString('--no-expose-gc');
-  return collect;
+  if (heap !== 'small') collectYoungEarly();
 }
 
 /** For a command that plans the writes of a whole subtree. V8 would let garbage grow to several times that plan. */

@@ -3,8 +3,9 @@
 
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
-export type Collector = (options: { readonly type: 'minor' }) => void;
+type Collector = (options: { readonly type: 'minor' }) => void;
 
 const checkMs = 100;
 /** A collection takes half a millisecond even if nothing survives. */
@@ -15,8 +16,11 @@ const utilizationMax = 0.8;
 const usedBytes = (): number =>
   getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!.space_used_size;
 
-/** Goes on for the life of the process. */
-export function collectYoungEarly(collect: Collector): void {
+/** Goes on for the life of the process. Does nothing if V8 has ignored --expose-gc. */
+export function collectYoungEarly(): void {
+  // Only a context that is made after the flag has the function.
+  const collect = runInNewContext('globalThis.gc') as Collector | undefined;
+  if (collect === undefined) return;
   let before = performance.eventLoopUtilization();
   setInterval(() => {
     const now = performance.eventLoopUtilization();
