@@ -78,6 +78,7 @@ const waits = new Samples<readonly number[]>();
 const memory: Record<string, number[]> = {};
 const day: Day = { sizes, seconds, perSecond: Math.ceil(Number(options.rate)) };
 const warmupsMax = tls || neighbors ? 3 : 8;
+/** Long turns need few pauses between the two ensembles. */
 const roundsPerTurn = 7;
 const settleMs = Math.min(30_000, 10_000 * seconds);
 

@@ -11,7 +11,7 @@ import { Holders } from '../sessions/holders.ts';
 import { Life, answersMsMax, leaseMsMax } from '../sessions/life.ts';
 import type { Drill } from './drill.ts';
 
-/** What fast networks and disks add to a deadline, with a late timer on both the learner and the leader. */
+/** The slack of a deadline: the delays of fast networks and disks, and a late timer on the learner and the leader. */
 const slackMs = 160;
 
 const episodes = [
