@@ -19,7 +19,8 @@ export class Lane {
   #newest: DiskOp = 0;
   #isBusy = false;
   #steps = 0;
-  readonly #stepped = (): void => void this.#steps++;
+  /** Counts an I/O step. */
+  readonly stepped = (): void => void this.#steps++;
 
   /** The number of completed I/O steps; undefined while idle. */
   get progress(): number | undefined {
@@ -39,6 +40,11 @@ export class Lane {
   }
 
   add<T>(op: DiskOp | undefined, steps: Steps<T>, done: Done<T>): void {
+    this.addTask<T>(op, (ended) => run(steps, ended, this.stepped), done);
+  }
+
+  /** The task calls `stepped` itself. */
+  addTask<T>(op: DiskOp | undefined, task: Task<T>, done: Done<T>): void {
     // After a restore, a new engine numbers its operations from the start.
     if (this.oldest === undefined) this.#newest = 0;
     invariant((op ?? Infinity) > this.#newest, 'disk operations have increasing sequence numbers', { op });
@@ -50,7 +56,7 @@ export class Lane {
       done(error, value);
       this.#next();
     };
-    this.#jobs.push({ op, begin: () => run(steps, ended, this.#stepped) });
+    this.#jobs.push({ op, begin: () => task(ended) });
     this.#next();
   }
 

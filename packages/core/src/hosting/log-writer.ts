@@ -13,7 +13,7 @@ import { logFileHeader } from '../log/log-codec.ts';
 import { sectorBytes } from '../log/log-scanner.ts';
 import { openHeader } from '../log/open-header.ts';
 import { wait } from './steps.ts';
-import type { Steps } from './steps.ts';
+import type { Steps, Task } from './steps.ts';
 import type { LogFile, Storage } from './storage.ts';
 import { writeAtomically } from './atomic-file.ts';
 
@@ -41,17 +41,23 @@ export class LogWriter {
     this.#isFull = true;
   }
 
+  /** An append to the open file. Undefined if the records must start a new one. */
+  extension(records: Uint8Array): Task | undefined {
+    invariant(records.length > 0, 'a log append has at least one record');
+    return this.#file === undefined || this.#isFull ? undefined : this.#write(this.#file, [records], records.length);
+  }
+
   /**
    * Appends records, starting with `firstZxid`. If that creates a file, makes it durable and returns its path, which
    * `newestLog` may then list.
    */
   *append(firstZxid: Zxid, records: Uint8Array): Steps<string | undefined> {
-    invariant(records.length > 0, 'a log append has at least one record');
-    if (this.#isFull) yield* this.close();
-    if (this.#file !== undefined) {
-      yield* this.#write(this.#file, [records], records.length);
+    const extension = this.extension(records);
+    if (extension !== undefined) {
+      yield extension;
       return undefined;
     }
+    yield* this.close();
     const path = `${this.#dir}/${logFileName(firstZxid)}`;
     const header = openHeader(0);
     // The header is durable first: records without one could not be told from a log that has lost its first sector.
@@ -59,22 +65,27 @@ export class LogWriter {
     this.#file = file;
     this.#path = path;
     this.#position = this.#durableTo = 0;
-    yield* this.#write(file, [header, records], header.length + records.length);
+    yield this.#write(file, [header, records], header.length + records.length);
     yield* this.flush();
     yield this.#storage.syncDir(this.#dir);
     return path;
   }
 
-  *#write(file: LogFile, parts: readonly Uint8Array[], bytes: number): Steps {
+  #write(file: LogFile, parts: readonly Uint8Array[], bytes: number): Task {
     const start = this.#position;
     const end = start + bytes;
     // A write within one sector always leaves one of the two durability marks.
     const mayTear = (start % sectorBytes) + bytes + markBytes > sectorBytes;
     const { forceSync } = this.#storage;
     const header = mayTear && start > 0 && forceSync ? openHeader(start, this.#header) : undefined;
-    yield file.write(start, [...parts, durableMark(end, this.#durableTo, this.#mark)], header);
-    this.#position = end;
-    if (forceSync) this.#durableTo = end;
+    const write = file.write(start, [...parts, durableMark(end, this.#durableTo, this.#mark)], header);
+    return (done) =>
+      write((error) => {
+        if (error !== undefined) return done(error);
+        this.#position = end;
+        if (forceSync) this.#durableTo = end;
+        done(undefined);
+      });
   }
 
   /** Makes the completed appends durable. With `forceSync` they are, and it takes no step. */
