@@ -17,7 +17,7 @@ import { LabelExchange } from './label-exchange.ts';
 import { LabelStore } from './label-store.ts';
 
 /** New labels are stored and sent at once. After a burst, they go in batches, because each append delays requests. */
-const batches = { burst: 20, everyMs: 250 };
+const batches = { burst: 20, everyMs: 150 };
 const sweepMs = 500;
 const labelsPerSweep = 1000;
 /** Time allowed for a client label (who wrote) to arrive from another member after its transaction. */
