@@ -71,6 +71,7 @@ export async function findLostEphemerals(archive: Archive, top: string, after: n
 
 /** Removes the sessions that have ended. Returns false if it stopped at a gap. */
 async function dropClosed(archive: Archive, after: number, sessions: Map<bigint, unknown>): Promise<boolean> {
+  if (sessions.size === 0) return true;
   try {
     await new LogWalk(archive, after, archive.lastZxid).run(({ type, view, start }) => {
       if (type === opcodes.closeSession) sessions.delete(view.getBigInt64(start));

@@ -34,7 +34,7 @@ const writeTypes = new Set(
 );
 
 export class PastTree {
-  readonly #archive: Archive;
+  #archive: Archive;
   readonly #scope: Scope;
   readonly #state: RestoredState;
   #zxid = 0;
@@ -82,6 +82,12 @@ export class PastTree {
 
   get rules(): AccessRules | undefined {
     return this.#state.access.rules;
+  }
+
+  /** Lets `advance` go on in a newer archive of the same history. */
+  continuedIn(archive: Archive): this {
+    this.#archive = archive;
+    return this;
   }
 
   /** Replays the log up to a zxid. Throws HistoryError, after which the tree is unusable. */

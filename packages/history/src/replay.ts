@@ -20,6 +20,8 @@ interface Range {
   /** The range starts after this zxid; undefined to start at the oldest retained state. */
   readonly after: number | undefined;
   readonly upTo: number;
+  /** The tree at `after`, if an earlier replay of the same scope has ended there. This replay changes it. */
+  readonly from?: PastTree | undefined;
 }
 
 const unusable = 'is damaged, has been purged, or lacks a part of its log';
@@ -101,7 +103,7 @@ export async function treeAt(archive: Archive, scope: Scope, zxid: number): Prom
 
 /** Reports the changes in a range, oldest first. After a gap it continues at the next snapshot. Returns the gaps. */
 export async function replay(archive: Archive, scope: Scope, range: Range, listener: Listener): Promise<Gap[]> {
-  const { after, upTo } = range;
+  const { after, upTo, from } = range;
   const gaps: Gap[] = [];
   if (after !== undefined && (await isQuiet(archive, scope, { after, upTo }, listener))) return gaps;
   let open: Omit<Gap, 'upTo'> | undefined;
@@ -115,7 +117,8 @@ export async function replay(archive: Archive, scope: Scope, range: Range, liste
       return false;
     }
   };
-  if (after !== undefined && (await reachesEnd(treeAt(archive, scope, after), after))) return gaps;
+  if (after !== undefined && (await reachesEnd(from?.continuedIn(archive) ?? treeAt(archive, scope, after), after)))
+    return gaps;
   for (const snapshot of archive.snapshots) {
     if (snapshot.zxid <= (open?.after ?? -1) || snapshot.zxid > upTo) continue;
     const past = await PastTree.load(archive, scope, snapshot);

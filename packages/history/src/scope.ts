@@ -64,7 +64,7 @@ export function subtreeScope(top: string, depth: number): Scope {
   const isOnBranch = branchMatcher(top, depth);
   return {
     keeps: (bytes, start, end) => isOnBranch(bytes, start, end) || leadsToRules(bytes, start, end),
-    includes: (path) => isWithin(path, top) && (depth === Infinity || matches(isOnBranch, path)),
+    includes: (path) => path === top || (isWithin(path, top) && (depth === Infinity || matches(isOnBranch, path))),
     paths: { nodes: [...ancestorsOf(top), top], parents: depth > 0 ? [top] : [] },
   };
 }

@@ -19,12 +19,15 @@ export interface Destination extends ClaimedPort {
 
 /** A command may run for days, and another program may take the port of a server that has stopped. */
 const ownershipMs = 1000;
+/** Behind a tunnel, every search for the admin socket fails, and costs a round trip. */
+const socketlessMs = 5000;
 
 export class Courier {
   readonly #target: Target;
   readonly #queryMs: number;
-  /** These three are by the address of the admin port. */
+  /** These four are by the address of the admin port. */
   readonly #sockets = new Map<string, Fetch>();
+  readonly #socketlessUntil = new Map<string, number>();
   readonly #owned = new Map<string, { readonly ownership: Ownership; readonly until: number }>();
   readonly #withheld = new Map<string, string>();
 
@@ -52,21 +55,32 @@ export class Courier {
     const direct = fetchWith(port.tls);
     const known = this.#sockets.get(at);
     try {
-      const anonymously = { signal: init.signal ?? null };
-      const socket = usesSocket ? (known ?? (await socketOf(port, direct, anonymously))) : undefined;
-      if (socket !== undefined) this.#sockets.set(at, socket);
+      const socket = usesSocket ? (known ?? (await this.#findSocket(port, direct, init))) : undefined;
       const headers = new Headers(init.headers);
       const address = await this.#guard(port, url, headers, socket !== undefined || isPrivate(port));
       const pinned = address === undefined ? url : url.replace(at, formatHostPort({ ...port, host: address }));
-      return await (socket ?? direct)(pinned, { ...init, headers: Object.fromEntries(headers) });
+      const response = await (socket ?? direct)(pinned, { ...init, headers: Object.fromEntries(headers) });
+      // The socket of a server that is starting may have come since.
+      if (!response.ok) this.#socketlessUntil.delete(at);
+      return response;
     } catch (error) {
       this.#sockets.delete(at);
+      this.#socketlessUntil.delete(at);
       this.#owned.delete(at);
       // The port tells whether the server is down, or makes its socket anew.
       if (known !== undefined && isUnbound(error) && init.body === undefined)
         return this.send(port, url, init, { usesSocket });
       throw error;
     }
+  }
+
+  async #findSocket(port: Destination, direct: Fetch, { signal = null }: RequestInit): Promise<Fetch | undefined> {
+    const at = formatHostPort(port);
+    if (performance.now() < (this.#socketlessUntil.get(at) ?? 0)) return undefined;
+    const socket = await socketOf(port, direct, { signal });
+    if (socket === undefined) this.#socketlessUntil.set(at, performance.now() + socketlessMs);
+    else this.#sockets.set(at, socket);
+    return socket;
   }
 
   /** Removes a password that may not go to `port`. Resolves to the address that it must go to, if that matters. */

@@ -9,7 +9,7 @@ import { EphemeralLog } from '../lost-ephemerals.ts';
 import type { LostEphemerals } from '../lost-ephemerals.ts';
 import { nodeAt } from '../nodes.ts';
 import type { Revision, Tree } from '../nodes.ts';
-import type { Listener } from '../past-tree.ts';
+import type { Listener, PastTree } from '../past-tree.ts';
 import { replay } from '../replay.ts';
 import type { Gap } from '../replay.ts';
 import { ancestorsOf, isWithin, subtreeScope } from '../scope.ts';
@@ -84,8 +84,8 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   const runs = log.runs.filter((run) => choice.ranges.of(run).some(({ isReverted }) => isReverted));
   const start = runs.reduce((zxid, { first }) => Math.min(zxid, first.previous), archive.lastZxid);
   const nodes = new LostNodes(top, choice.ranges, request.prefer);
-  const followed = runs.length === 0 ? undefined : await follow(archive, request, start, nodes);
-  const { targets, existing, kept, isReadable } = await targetsOf(nodes, followed?.tree, request);
+  const followed = runs.length === 0 ? undefined : await follow(archive, request, { after: start }, nodes);
+  const { targets, existing, kept, isReadable } = await targetsOf(nodes, followed?.past?.tree, request);
   const returns = (path: string): boolean => targets.has(path);
   const deleters = [...nodes.deleters.values()].map((one) => ({
     ...one,
@@ -123,10 +123,11 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
       nodes.reissued.clear();
       // The plan has made room for these ACLs, and a refusal must not follow the write.
       const source = { ...newer, aclBytesMax: Infinity };
-      const now = await follow(source, request, archive.lastZxid, nodes, (revision) => checkEnded(revision, deleting));
+      const end = { after: archive.lastZxid, from: followed?.gaps.length === 0 ? followed.past : undefined };
+      const now = await follow(source, request, end, nodes, (revision) => checkEnded(revision, deleting));
       checkNotTaken([...nodes.reissued].filter(returns));
       // A client may have recreated a node between the plan and the write.
-      const { kept: differing } = await targetsOf(nodes, now.tree ?? followed?.tree, { path: top });
+      const { kept: differing } = await targetsOf(nodes, (now.past ?? followed?.past)?.tree, { path: top });
       const known = new Set(kept);
       return differing.filter(
         (path) => known.has(path) || (!existing.has(path) && nodes.lost.get(path)?.successor === 'client'),
@@ -137,7 +138,7 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
 
 interface Followed {
   /** After the last change; undefined if there was none. */
-  readonly tree: Tree | undefined;
+  readonly past: PastTree | undefined;
   /** From the first chosen delete on. */
   readonly ephemerals: EphemeralLog;
   readonly gaps: readonly Gap[];
@@ -147,14 +148,14 @@ interface Followed {
 async function follow(
   archive: Archive,
   request: RecoveryRequest,
-  after: number,
+  start: { readonly after: number; readonly from?: PastTree | undefined },
   nodes: LostNodes,
   check?: (revision: Revision) => void,
 ): Promise<Followed> {
   const { path: top, mayRead } = request;
   const includes = (path: string): boolean => (isWithin(path, top) || isWithin(top, path)) && !isSystemPath(path);
   const [unreadable, ephemerals] = [new Set<string>(), new EphemeralLog()];
-  let tree: Tree | undefined;
+  let last: PastTree | undefined;
   const listener: Listener = {
     shows(path, past) {
       if (mayRead?.(path, past) === false) unreadable.add(path);
@@ -162,12 +163,12 @@ async function follow(
       return true;
     },
     changed(revision, past) {
-      tree = past.tree;
+      last = past;
       check?.(revision);
       nodes.add(revision, !unreadable.delete(revision.path));
       if (nodes.deleters.size > 0 && isWithin(revision.path, top)) ephemerals.add(revision);
       else ephemerals.skip(revision.path);
-      chargeAcls(archive, tree.acls.heapBytes + nodes.aclBytes);
+      chargeAcls(archive, past.tree.acls.heapBytes + nodes.aclBytes);
       if (nodes.bytes > archive.memoryMax)
         throw new HistoryError('tooLarge', `the deleted nodes exceed ${byteText(archive.memoryMax)} of memory`);
     },
@@ -175,12 +176,15 @@ async function follow(
   const gaps = await replay(
     archive,
     { ...subtreeScope(top, Infinity), includes },
-    { after, upTo: archive.lastZxid },
+    { ...start, upTo: archive.lastZxid },
     listener,
   );
   if (check !== undefined && gaps.length > 0)
-    throw new HistoryError('gap', `the restore cannot be checked: the history has a gap after ${formatZxid(after)}`);
-  return { tree, ephemerals, gaps };
+    throw new HistoryError(
+      'gap',
+      `the restore cannot be checked: the history has a gap after ${formatZxid(start.after)}`,
+    );
+  return { past: last, ephemerals, gaps };
 }
 
 async function targetsOf(nodes: LostNodes, tree: Tree | undefined, { overwrite }: RecoveryRequest) {

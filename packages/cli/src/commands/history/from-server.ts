@@ -16,6 +16,7 @@ import { labelsOnServers } from '../backup/labels.ts';
 import { isTime } from '../backup/objects.ts';
 import { SourceFailed, failure, mayRetry, readPage, request } from '../backup/source.ts';
 import type { Page, Source } from '../backup/source.ts';
+import { withLastDownloads } from './last-downloads.ts';
 
 interface Member extends Pick<Page, 'source' | 'lastZxid' | 'time' | 'ttlNodes'> {
   readonly server: Source;
@@ -65,7 +66,7 @@ export async function openMembers(
     contradicts: (last, digest, next) => failsTrial(archive, last, digest, next),
     log: (after, selection) => logOf(members, archive, after, selection),
   };
-  return { archive, labels: labelsOnServers(members.map(({ server }) => server)), failed };
+  return { archive: withLastDownloads(archive), labels: labelsOnServers(members.map(({ server }) => server)), failed };
 }
 
 async function memberOf(server: Source): Promise<Member> {
