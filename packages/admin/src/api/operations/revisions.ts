@@ -12,7 +12,8 @@ import {
   zxidSince,
 } from '@corral/history';
 import type { Archive, Gap, NodeState, PastTree, Revision, TxnInfo } from '@corral/history';
-import { formatSessionId, formatZxid } from '@corral/protocol';
+import { epochOf, formatSessionId, formatZxid } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
 import { aclEntryJson, contentJson, cursorOf, partsOfCursor } from '../common/values.ts';
 import type { TreeCall } from '../context/call.ts';
 import type { PastPolicy } from '../context/tree-access.ts';
@@ -55,6 +56,12 @@ class Page {
   }
 }
 
+/** A page probably spans about as many zxids as the one before. A replay is much faster before its range than in it. */
+function likelyStart(upTo: number, span: number, earliest: number): number[] {
+  const start = upTo - Math.ceil(1.5 * span);
+  return span > 0 && start > earliest && epochOf(start as Zxid) === epochOf(upTo as Zxid) ? [start] : [];
+}
+
 export async function revisionsPage(
   archive: Archive,
   { path, recursive, since, until, cursor, limit }: RouteRequest<'GET /history'>['query'],
@@ -63,7 +70,7 @@ export async function revisionsPage(
   const scope = changesScope(path, recursive ? Infinity : 0);
   let access: PastPolicy;
   const end = until === undefined ? archive.lastZxid : await zxidAt(archive, momentIn(archive, until));
-  const [newest, indexEnd] = cursor === undefined ? [end, wholeTxn] : partsOfCursor(cursor, [0, 0]);
+  const [newest, indexEnd, span] = cursor === undefined ? [end, wholeTxn, 0] : partsOfCursor(cursor, [0, 0, 0]);
   const oldest = await sinceIn(archive, since);
   const deadline = performance.now() + searchMs;
   let gaps: Gap[] = [];
@@ -78,9 +85,11 @@ export async function revisionsPage(
     page.add({ ...revision, before, after, index, bytes: revision.path.length + bytesOf(before) + bytesOf(after) });
   };
   let next: string | null = null;
-  for (const after of startsBackward(archive, { after: oldest, upTo })) {
+  const starts = [...startsBackward(archive, { after: oldest, upTo })];
+  const likely = likelyStart(upTo, span, starts[0] ?? archive.snapshots[0].zxid);
+  for (const after of [...likely, ...starts]) {
     const [newer, range] = [page, { after, upTo }];
-    page = new Page(limit);
+    [page, zxid] = [new Page(limit), 0];
     access = await call.past.policy(path, after, scope);
     // The first range always completes, so that every request makes progress.
     const isLate = (): boolean => range.upTo < newest && performance.now() > deadline;
@@ -88,14 +97,20 @@ export async function revisionsPage(
       replay(timed, scope, range, { shows: access.seesName, changed }),
     );
     if (found === undefined) {
-      [page, next] = [newer, cursorOf([upTo, wholeTxn])];
+      [page, next] = [newer, cursorOf([upTo, wholeTxn, 0])];
       break;
+    }
+    // The gap may only be the fuzzy part of the oldest snapshot, which a replay from that snapshot does not report.
+    if (found.length > 0 && after === likely.at(0) && after !== undefined) {
+      page = newer;
+      continue;
     }
     gaps = joinGaps([...found, ...gaps]);
     for (const revision of newer.revisions) page.add(revision);
     upTo = after ?? 0;
     if (!page.hasOverflowed) continue;
-    next = cursorOf([page.revisions[0].txn.zxid, page.revisions[0].index]);
+    const [{ txn, index: first }] = page.revisions;
+    next = cursorOf([txn.zxid, first, newest - txn.zxid]);
     break;
   }
   const revisions = page.revisions.reverse().map(async ({ txn, op, path: at, before, after }) => ({
