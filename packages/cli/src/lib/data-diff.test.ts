@@ -16,6 +16,10 @@ it.each([
   ['[]', '{}', ['~ .: [] -> {}']],
   ['{"a":1}', '{"a":', ['- {"a":1}', '+ {"a":']],
   ['a\nb\nc\n', 'a\nx\nc\n', ['- b', '+ x']],
+  ['a\n', 'a\nb\n', ['+ b']],
+  ['\nb', 'a\nb', ['- ', '+ a']],
+  ['a\nb\nc', 'a\nc', ['- b']],
+  ['a\nb\nc', 'x\nb\ny', ['- a', '+ x', '- c', '+ y']],
   ['a\0b', 'a\0c', ['- 3 bytes, from offset 2: 62', '+ 3 bytes, from offset 2: 63']],
 ])('compares %j with %j', (a, b, lines) => expect(diff(a, b)).toEqual(lines));
 

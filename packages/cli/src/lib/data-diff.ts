@@ -62,6 +62,11 @@ function lineDifferences(before: string, after: string): string[] {
     text === '' ? [] : text.split(/\n(?!$)/).map((one) => `${sign} ${cut(one.replace(/\n$/, ''))}`);
   if (before !== '' && after !== '' && !before.includes('\n') && !after.includes('\n'))
     return cutPair(before, after).map((text, at) => `${'-+'[at]} ${text}`);
+  const start = before.slice(0, firstDifference(before, after)).lastIndexOf('\n') + 1;
+  const [old, now] = [before, after].map((text) => text.slice(start, text.indexOf('\n', start) + 1 || undefined));
+  // A history may have millions of changes of one line, for which the library is slow to start.
+  if (before.slice(start + old.length) === after.slice(start + now.length))
+    return [...side('-', old), ...side('+', now)];
   const parts = diffLines(before, after, { maxEditLength: editsMax });
   if (parts === undefined) return [...side('-', before), ...side('+', after)];
   return parts.flatMap(({ added, removed, value }) => (added || removed ? side(added ? '+' : '-', value) : []));

@@ -3,6 +3,26 @@
 /** JSON.parse that rejects duplicate keys. The comment key "//" may repeat. */
 export function parseJson(text: string): unknown {
   const value = parseWithLine(text);
+  if ((text.match(possibleKeyEnds)?.length ?? 0) > keyCountOf(value)) refuseRepeatedKey(text);
+  return value;
+}
+
+/** Matches the end of every key, and little else. If the value has as many keys, none was lost. */
+const possibleKeyEnds = /"(?<![^\\]\\")\s*:/g;
+
+function keyCountOf(value: unknown): number {
+  let count = 0;
+  for (const open = [value]; open.length > 0;) {
+    const part = open.pop();
+    if (typeof part !== 'object' || part === null) continue;
+    const members = Object.values(part);
+    if (!Array.isArray(part)) count += members.length;
+    for (const member of members) open.push(member);
+  }
+  return count;
+}
+
+function refuseRepeatedKey(text: string): void {
   const open: Set<string>[] = [];
   for (const { 0: token, 1: quoted, 2: colon, index } of text.matchAll(/[{}]|("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g)) {
     if (token === '{') open.push(new Set());
@@ -14,7 +34,6 @@ export function parseJson(text: string): unknown {
       keys.add(key);
     }
   }
-  return value;
 }
 
 const lineAt = (text: string, index: number): string =>
