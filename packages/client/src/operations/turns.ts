@@ -73,7 +73,7 @@ export async function takeTurns<T>(
       await place.untilTurn();
       const { result, ms } = await place.use(() => attempt({ number, lapses: place.lapses, timeLeft: place.timeLeft }));
       if (result !== null) return result;
-      const spread = Math.min(2 ** (number - 1) - 1, spreadMax) * Math.max(ms, number < timelessAttemptsMax ? 0 : 1);
+      const spread = Math.min(4 ** (number - 1) - 1, spreadMax) * Math.max(ms, number < timelessAttemptsMax ? 0 : 1);
       await place.pause(client.clock.random() * Math.min(spread, pauseMsMax));
     }
   } finally {
