@@ -219,10 +219,6 @@ export abstract class ReadView {
     return this.nodes.getLong(node, long.pzxid);
   }
 
-  ctime(node: number): number {
-    return this.nodes.getLong(node, long.ctime);
-  }
-
   mtime(node: number): number {
     return this.nodes.getLong(node, long.mtime);
   }

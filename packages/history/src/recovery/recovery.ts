@@ -74,6 +74,10 @@ const overwriteAdvice =
   'to overwrite these nodes, stop the clients that write them and restore again; ' +
   'to leave all recreated nodes as they are, use --keep-recreated instead of --overwrite';
 
+/** A worker goes on deleting, also the items that return. */
+const isWork = (run: Run, main: Run | undefined): boolean =>
+  run === main ? run.deleter.takesArrivals && isTrickle(run) : run.seemsConsumed;
+
 export async function recoveryOf(archive: Archive, request: RecoveryRequest): Promise<Recovery> {
   const { path: top, since, seesName, deletion } = request;
   refuseSystemPath(top);
@@ -98,10 +102,9 @@ export async function recoveryOf(archive: Archive, request: RecoveryRequest): Pr
   const deletedAncestors = ancestorsOf(top).filter((path) => nodes.parents.has(path));
   await raiseCountersOf(archive, targets, goal.at, deletedAncestors);
   const reachedTop = nodes.lost.has(top);
-  // A worker goes on deleting, also the items that return.
-  const isWork = (run: Run): boolean =>
-    run === choice.main ? run.deleter.takesArrivals && isTrickle(run) : run.seemsConsumed;
-  const deleting = new Set(runs.filter((run) => !reachedTop && !isWork(run)).map(({ last }) => last.session));
+  const deleting = new Set(
+    runs.filter((run) => !reachedTop && !isWork(run, choice.main)).map(({ last }) => last.session),
+  );
   return {
     ...goal,
     deletion: deletion ?? choice.main?.last.zxid,

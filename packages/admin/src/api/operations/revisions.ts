@@ -113,16 +113,20 @@ export async function revisionsPage(
     next = cursorOf([txn.zxid, first, newest - txn.zxid]);
     break;
   }
-  const revisions = page.revisions.reverse().map(async ({ txn, op, path: at, before, after }) => ({
+  const revisions = page.revisions.reverse().map((revision) => revisionJson(revision, call));
+  return { revisions: await Promise.all(revisions), next, gaps: gaps.map(gapJson) };
+}
+
+async function revisionJson({ txn, op, path, before, after }: Revision, call: TreeCall) {
+  return {
     ...(await authorJson(txn, call)),
     previous: formatZxid(txn.previous),
     cause: txn.cause,
     op,
-    path: at,
-    before: valueJson(before, call.isMasked(at), dataBytesMax),
-    after: valueJson(after, call.isMasked(at), dataBytesMax),
-  }));
-  return { revisions: await Promise.all(revisions), next, gaps: gaps.map(gapJson) };
+    path,
+    before: valueJson(before, call.isMasked(path), dataBytesMax),
+    after: valueJson(after, call.isMasked(path), dataBytesMax),
+  };
 }
 
 export function valueJson(node: NodeState | undefined, isMasked: boolean, bytesMax: number): PastValue | null {

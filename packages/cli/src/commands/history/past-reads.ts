@@ -51,7 +51,7 @@ export async function pastReader(invocation: Invocation, top: string, depth: num
   };
 }
 
-function statOf(tree: Tree, node: number): Stat {
+export function statOf(tree: Tree, node: number): Stat {
   const writer = new JuteWriter(records.statBytes);
   tree.writeStat(node, writer);
   const { ctime, mtime, ...rest } = records.statRecord.read(new JuteReader(writer.view()));
@@ -82,7 +82,7 @@ function copyOf(tree: Tree, top: string, chroot: Chroot): Copied {
   for (const path of [...pathsFrom(tree, top)].sort()) {
     if (top === '/' && isSystemPath(path)) continue;
     const { kind: type, ttlMs, data, acl, sequence } = nodeAt(tree, path)!;
-    const [ctime, ttl] = [new Date(tree.ctime(tree.find(path))), type === 'ttl' && { ttl: ttlMs }];
+    const [{ ctime }, ttl] = [statOf(tree, tree.find(path)), type === 'ttl' && { ttl: ttlMs }];
     const audience = rules?.audienceOf(path);
     if (type === 'ephemeral') skipped.push(chroot.shown(path));
     else nodes.push({ path: below(top, path), type, ...ttl, data, acl: clientAcl(acl), audience, ctime, sequence });

@@ -6,6 +6,7 @@ import type { Archive, Goal, LiveNodes } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
 import type { Task } from '../../connection/with-client.ts';
 import { advising, hasCode } from '../../lib/exit-codes.ts';
+import { statOf } from './past-reads.ts';
 
 const comparedMax = 64;
 
@@ -40,7 +41,7 @@ async function contradiction(task: Task, archive: Archive, at: number): Promise<
     const { tree } = await treeAt(archive, { ...subtreeScope('/', 1), omitsData: true }, Math.max(at, oldest.czxid));
     for (const { path, czxid, ctime } of nodes) {
       const node = tree.find(path);
-      if (node >= 0 && tree.czxid(node) === czxid && tree.ctime(node) === ctime) return undefined;
+      if (node >= 0 && tree.czxid(node) === czxid && statOf(tree, node).ctimeMs === ctime) return undefined;
     }
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
