@@ -100,6 +100,8 @@ export interface PeerLink {
    * Sends bytes, which are valid only during the call. They depend only on completed disk operations up to `durable`.
    */
   send(bytes: Uint8Array, durable: DiskOp): void;
+  /** Lets the host delay the next `peerDrained` while clients need the thread. */
+  yieldToClients?(): void;
   /** Closes the connection after sending its queued output. */
   close(): void;
   /** Pauses reading from the socket. */

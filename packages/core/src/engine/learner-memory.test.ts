@@ -1,7 +1,7 @@
 // A leader holds one bounded total for all its learners, and only those that cause a shortage pay for it.
 
 import { opcodes } from '@corral/protocol';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { defaultThresholds } from '../base/thresholds.ts';
 import { MemoryCluster, tickMs } from '../testing/memory-cluster.ts';
 import type { ClusterNode } from '../testing/memory-cluster.ts';
@@ -345,4 +345,22 @@ describe('learners that need a SNAP', () => {
     expect([isSending(), world.snaps().length, world.yielded().includes(voter.sid)]).toEqual([true, 1, false]);
     world.expectRecovery();
   });
+});
+
+test('a SNAP yields to clients until the writes that its learner needs pile up', () => {
+  const world = started({ observers: 1, nodes: 100 });
+  world.join(world.remote);
+  world.round(world.remote, 2 * chunk);
+  const [{ link }] = world.snaps();
+  const yieldToClients = vi.fn();
+  Object.assign(link, { yieldToClients });
+  world.round(world.remote, 4 * chunk);
+  expect(yieldToClients).toHaveBeenCalled();
+
+  world.write(2);
+  yieldToClients.mockClear();
+  world.round(world.remote, 4 * chunk);
+  expect(world.snaps()).toHaveLength(1);
+  expect(yieldToClients).not.toHaveBeenCalled();
+  world.expectRecovery();
 });

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { EnsembleOptions, InputBody, PeerAddress, PeerPort } from '@corral/core';
+import { timeShare } from '@corral/platform';
 import type { Logger } from '@corral/platform';
 import { clientAddressesOf } from '@corral/protocol';
 import type { EnsembleConfig, Member as MemberSpec } from '@corral/protocol';
@@ -177,7 +178,16 @@ function eventsOf(feed: (input: InputBody) => void, logger: Logger, failures: Li
     },
     received: ({ id: connection }, bytes) =>
       feed({ kind: 'peerReceived', connection, bytes, start: 0, end: bytes.length }),
-    drained: ({ id: connection }) => feed({ kind: 'peerDrained', connection }),
+    drained(link) {
+      const input = { kind: 'peerDrained', connection: link.id } as const;
+      if (!link.takeYield()) return feed(input);
+      void timeShare.slice('files').then(() => {
+        if (link.socket.destroyed) return;
+        feed(input);
+        // The core sends more in its next turn. Only a turn within the slice counts as bulk work.
+        feed({ kind: 'turn' });
+      });
+    },
     closed: ({ id: connection }) => feed({ kind: 'peerClosed', connection }),
     dialFailed(dial, reason) {
       failures.dialEnded(dial, reason, performance.now());

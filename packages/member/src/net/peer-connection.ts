@@ -18,6 +18,7 @@ export class PeerConnection implements PeerLink {
   readonly socket: Socket;
   readonly address: string;
   #isClosing = false;
+  #isYielding = false;
   /** State of the socket writes in the current tick; reset to 'nothing' on the next tick. */
   #step: 'nothing' | 'sent' | 'corked' = 'nothing';
   readonly #descriptor: number | undefined;
@@ -60,6 +61,17 @@ export class PeerConnection implements PeerLink {
     this.#step = 'nothing';
     if (isCorked) this.socket.uncork();
   };
+
+  yieldToClients(): void {
+    this.#isYielding = true;
+  }
+
+  /** True once after `yieldToClients`. */
+  takeYield(): boolean {
+    const isYielding = this.#isYielding;
+    this.#isYielding = false;
+    return isYielding;
+  }
 
   close(): void {
     if (this.#held !== undefined) return void this.#held.push(() => this.close());

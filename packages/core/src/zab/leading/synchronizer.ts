@@ -204,7 +204,10 @@ export class Synchronizer {
     while (learner.state === 'sending' && learner.whyYielded === undefined) {
       learner.flush(durable);
       const backlogMax = this.#backlogMax(learner);
-      if (learner.link.backlog > backlogMax) return;
+      if (learner.link.backlog > backlogMax) {
+        if (this.isEstablished && this.#isPaced(learner)) learner.link.yieldToClients?.();
+        return;
+      }
       learner.deadline = this.#local.now + this.#local.options.initLimitMs;
       if (learner.snapshot !== undefined) {
         const chunk = learner.snapshot.next('borrow');
@@ -230,10 +233,13 @@ export class Synchronizer {
     const { commitLogBytes } = this.#local.options;
     const { snapshotBacklogMax, diffBacklogMax } = this.#local.thresholds;
     if (isDiffTooLong(learner, this.#parts)) return commitLogBytes;
-    // A SNAP goes in short steps, unless the writes that the learner needs afterward pile up.
-    const behindBytes = this.#local.history.bytesAfter(learner.cursor);
-    const isPaced = learner.snapshot !== undefined && behindBytes < commitLogBytes / 8;
-    return Math.min(commitLogBytes, isPaced ? snapshotBacklogMax : diffBacklogMax);
+    return Math.min(commitLogBytes, this.#isPaced(learner) ? snapshotBacklogMax : diffBacklogMax);
+  }
+
+  /** A SNAP goes in short steps, with pauses for clients, unless the writes that the learner needs afterward pile up. */
+  #isPaced({ snapshot, cursor }: LearnerProgress): boolean {
+    const { history, options } = this.#local;
+    return snapshot !== undefined && history.bytesAfter(cursor) < options.commitLogBytes / 8;
   }
 
   #complete(learner: LearnerProgress): void {
