@@ -64,6 +64,15 @@ export function parseCount(text: string): number {
   throw new UsageError(`"${text}" is not a whole number, or too large`);
 }
 
+/** Returns the parser for an option whose integer must be above 0. */
+export function positiveFor(option: string): (text: string) => number {
+  return (text) => {
+    const count = parseCount(text);
+    if (count === 0) throw new UsageError(`${option} must be at least 1`);
+    return count;
+  };
+}
+
 const unitBytes: Readonly<Record<string, number>> = { '': 1, k: 1000, m: 1_000_000, g: 1_000_000_000 };
 
 /** Parses a size such as `100`, `64k` or `1.5M` into bytes. */

@@ -36,6 +36,15 @@ describe('reading the past', () => {
     expect(await corral('history /a --limit 9')).toEqual(await corral('history /a'));
   });
 
+  it.each(['history /a --limit', 'history /a --deleted --page', 'bench --nodes', 'barrier enter /a --parties'])(
+    'names only the option that is 0 in %s',
+    async (line) => {
+      const { plain } = await scene();
+      const { code, err } = await plain(`${line} 0${line.startsWith('barrier') ? ' -- true' : ''}`);
+      expect([code, err]).toEqual([2, `corral: ${line.split(' ').at(-1)} must be at least 1\n`]);
+    },
+  );
+
   it('reads a data directory whose logs were all kept from before a SNAP', async () => {
     const { zk, plain, dataDir, snapshot } = await scene();
     await zk.create('/a', 'one');

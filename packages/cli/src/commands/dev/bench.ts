@@ -9,7 +9,7 @@ import { UsageError } from '../../lib/exit-codes.ts';
 import { progress } from '../../lib/progress.ts';
 import { report } from '../../lib/output.ts';
 import { checkSize, plainWrite } from '../../nodes/request-size.ts';
-import { parseBytes, parseCount, parseDuration } from '../../lib/values.ts';
+import { parseBytes, parseDuration, positiveFor } from '../../lib/values.ts';
 import { confirmed, examples } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
@@ -64,19 +64,13 @@ function planOf(flags: BenchFlags): Plan {
   if (!(total > 0)) throw new UsageError(`"${flags.mix}" is not a read/write mix such as r90w10`);
   return {
     reads: Number(reads) / total,
-    clients: positive(flags.clients),
-    inFlight: positive(flags.inFlight),
+    clients: positiveFor('--clients')(flags.clients),
+    inFlight: positiveFor('--in-flight')(flags.inFlight),
     size: parseBytes(flags.size),
-    nodes: positive(flags.nodes),
+    nodes: positiveFor('--nodes')(flags.nodes),
     durationMs: parseDuration(flags.duration),
     path: flags.path,
   };
-}
-
-function positive(text: string): number {
-  const count = parseCount(text);
-  if (count > 0) return count;
-  throw new UsageError('--clients, --in-flight and --nodes must be at least 1');
 }
 
 type Kind = 'read' | 'write';

@@ -3,29 +3,25 @@ import type { Command } from 'commander';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { parseCount } from '../../lib/values.ts';
+import { positiveFor } from '../../lib/values.ts';
 import { examples } from '../../lib/verb.ts';
 import type { DeletedFlags } from './deleted.ts';
 import type { HistoryFlags } from './listing.ts';
 import { addSourceOptions, momentOption } from './options.ts';
-
-function parsePositive(text: string): number {
-  const count = parseCount(text);
-  if (count === 0) throw new UsageError('--min-nodes, --limit and --page must be at least 1');
-  return count;
-}
 
 export function registerHistory(program: Command, context: Context): void {
   const filters = [
     new Option('--grouped', 'join the parts of an unfinished delete, and siblings, as the text output does'),
     momentOption('--until', 'only deletes that began by this moment'),
     new Option('--client <text>', "a session id, or a part of a client's name, address or identity"),
-    new Option('--min-nodes <n>', 'only entries with at least this many missing nodes').argParser(parsePositive),
+    new Option('--min-nodes <n>', 'only entries with at least this many missing nodes').argParser(
+      positiveFor('--min-nodes'),
+    ),
     new Option('--order <order>', 'what comes first (default: size as text, else the oldest)').choices([
       'size',
       'newest',
     ]),
-    new Option('--page <n>', 'the page to show (default: 1)').argParser(parsePositive),
+    new Option('--page <n>', 'the page to show (default: 1)').argParser(positiveFor('--page')),
   ];
   const command = program
     .command('history')
@@ -35,7 +31,7 @@ export function registerHistory(program: Command, context: Context): void {
     .option(
       '--limit <n>',
       'only the last n changes, if given. With --deleted, entries per page (default: 1000)',
-      parsePositive,
+      positiveFor('--limit'),
     )
     .option('--deleted', 'list the deleted subtrees at or below the path instead')
     .description('show who changed a node, when and how')

@@ -2,8 +2,7 @@ import type { Command } from 'commander';
 import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
 import { endWith, runHeld, waitFor, whileConnected } from './run-while-held.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
-import { parseCount } from '../../lib/values.ts';
+import { positiveFor } from '../../lib/values.ts';
 import { aborted, examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
@@ -62,8 +61,7 @@ const unlessAborted = (leaving: Promise<void>, signal: AbortSignal): Promise<voi
 
 async function enter(path: string, child: string[], flags: EnterFlags, command: Command, context: Context) {
   commandOf(child);
-  const parties = parseCount(flags.parties);
-  if (parties < 1) throw new UsageError('--parties must be at least 1');
+  const parties = positiveFor('--parties')(flags.parties);
   const { doubleBarrier } = await import('@corral/recipes');
   const code = await whileConnected(globalsOf(command), context, async ({ client }) => {
     const meeting = doubleBarrier(client, path, { parties });
