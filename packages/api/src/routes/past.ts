@@ -233,7 +233,8 @@ export const pastRoutes = {
   'GET /history': {
     id: 'listRevisions',
     summary: 'The changes of a node or subtree, newest first, with their clients and the old and new values',
-    description: 'The ACLs and access rules of that time apply, and also the present ones.',
+    description:
+      'The ACLs and access rules of that time apply, and also the present ones. The log has no old values, so each page replays it from a snapshot. `GET /changes` reads a long history faster.',
     needs: 'inspect',
     query: z.strictObject({
       path,
