@@ -38,6 +38,10 @@ interface SynchronizerEvents {
   readonly copied: () => void;
 }
 
+/** A SNAP goes in short steps, with pauses for clients, unless the writes that the learner needs afterward pile up. */
+const isPaced = ({ snapshot, cursor }: LearnerProgress, { history, options }: MemberState): boolean =>
+  snapshot !== undefined && history.bytesAfter(cursor) < options.commitLogBytes / 8;
+
 export class Synchronizer {
   readonly #leading: Leading;
   readonly #local: MemberState;
@@ -205,7 +209,7 @@ export class Synchronizer {
       learner.flush(durable);
       const backlogMax = this.#backlogMax(learner);
       if (learner.link.backlog > backlogMax) {
-        if (this.isEstablished && this.#isPaced(learner)) learner.link.yieldToClients?.();
+        if (this.isEstablished && isPaced(learner, this.#local)) learner.link.yieldToClients?.();
         return;
       }
       learner.deadline = this.#local.now + this.#local.options.initLimitMs;
@@ -233,13 +237,7 @@ export class Synchronizer {
     const { commitLogBytes } = this.#local.options;
     const { snapshotBacklogMax, diffBacklogMax } = this.#local.thresholds;
     if (isDiffTooLong(learner, this.#parts)) return commitLogBytes;
-    return Math.min(commitLogBytes, this.#isPaced(learner) ? snapshotBacklogMax : diffBacklogMax);
-  }
-
-  /** A SNAP goes in short steps, with pauses for clients, unless the writes that the learner needs afterward pile up. */
-  #isPaced({ snapshot, cursor }: LearnerProgress): boolean {
-    const { history, options } = this.#local;
-    return snapshot !== undefined && history.bytesAfter(cursor) < options.commitLogBytes / 8;
+    return Math.min(commitLogBytes, isPaced(learner, this.#local) ? snapshotBacklogMax : diffBacklogMax);
   }
 
   #complete(learner: LearnerProgress): void {
