@@ -26,6 +26,22 @@ function passPackets(node: ClusterNode, passes: (packet: QuorumPacket) => boolea
   };
 }
 
+/** Holds back what other servers send to a server. The result delivers it, in one chunk for each connection. */
+function gatherChunks(node: ClusterNode): () => void {
+  const gathered = new Map<number, Extract<Parameters<ClusterNode['now']>[0], { kind: 'peerReceived' }>>();
+  const take = node.now.bind(node);
+  node.now = (input) => {
+    if (input.kind !== 'peerReceived') return take(input);
+    const earlier = gathered.get(input.connection)?.bytes ?? [];
+    const bytes = Uint8Array.of(...earlier, ...input.bytes.subarray(input.start, input.end));
+    gathered.set(input.connection, { ...input, bytes, start: 0, end: bytes.length });
+  };
+  return () => {
+    node.now = take;
+    for (const input of gathered.values()) take(input);
+  };
+}
+
 describe('a leader that has no clients (leaderServes=no)', () => {
   test('closes their connections, also those of the follower it was; the others serve', () => {
     const cluster = new MemoryCluster(3);
@@ -124,6 +140,22 @@ describe('an ensemble of three', () => {
     const replies = reader.replies();
     expect(replies.map(({ xid }) => xid)).toEqual([sync, get]);
     expect(textOf(reader.decode('getData', replies[1]).data ?? null)).toBe('2');
+  });
+
+  test('a read behind a sync shows a commit that arrives in one chunk with the answer', () => {
+    const { cluster, leader, others } = started();
+    const [follower] = others;
+    const [writer, reader] = [leader.connect(), follower.connect()];
+    writer.create('/s', { data: '1' });
+    cluster.settle();
+    const deliver = gatherChunks(follower);
+    writer.setData('/s', '2');
+    reader.submit('sync', { path: '/s' });
+    reader.submit('getData', { path: '/s', watch: false });
+    cluster.settle();
+    expect(reader.replies()).toEqual([]);
+    deliver();
+    expect(textOf(reader.decode('getData', reader.replies()[1]).data ?? null)).toBe('2');
   });
 
   test('a learner gets the answer to its sync before the commit of a write that it has forwarded later', () => {

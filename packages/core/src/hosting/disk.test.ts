@@ -173,6 +173,22 @@ test.each(['SNAP', 'TRUNC'])('a purge succeeds although a %s removes the snapsho
   expect(bench.names).toEqual(kind === 'SNAP' ? ['snapshot.200000001'] : ['log.1', 'snapshot.0', 'snapshot.1']);
 });
 
+test('a purge relies on a new snapshot only once its name is durable', () => {
+  const { bench, disk, log, as } = benchOf();
+  disk.snapshot(snapshotAt(0), as('snapshot'));
+  bench.advance();
+  const syncDir = vi.spyOn(disk.storage, 'syncDir').mockReturnValue(() => undefined);
+  disk.snapshot(snapshotAt(1), as('never durable'));
+  bench.advance();
+  syncDir.mockReturnValue((done) => done(new Error('EIO')));
+  disk.purge(1, as('purge'));
+  bench.advance();
+  expect([log, bench.names]).toEqual([
+    ['snapshot', 'EIO'],
+    ['snapshot.0', 'snapshot.1'],
+  ]);
+});
+
 test('a purge fails if it cannot read a snapshot that exists', () => {
   const { bench, disk, log, as } = benchOf();
   for (const zxid of [0, 1, 2]) disk.snapshot(snapshotAt(zxid), as('snapshot'));
