@@ -192,7 +192,8 @@ export class ApacheLeader implements Role {
         return peer.line.send('revalidate', zxidNone, (out) => writeRevalidateReply(out, { session, valid }));
       }
       default:
-        return this.#parts.ghost.mark('Apache skips a packet that it does not know');
+        // Apache skips a packet that it does not know.
+        return;
     }
   }
 

@@ -195,7 +195,7 @@ export class ApacheLearner implements Role {
     } else if (name === 'sync') {
       this.#following.synced();
       this.#following.apply();
-    } else this.#parts.ghost.mark('Apache skips a packet that it does not know');
+    }
   }
 
   accepted(zxid: Zxid): void {

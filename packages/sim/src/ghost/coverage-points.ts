@@ -89,7 +89,6 @@ export const marks = [
   'Apache repeats what its snapshot has',
   'Apache sends uncommitted proposals before NEWLEADER',
   'Apache acknowledges proposals before NEWLEADER',
-  'Apache skips a packet that it does not know',
   'Apache leaves old bodies in the errors of a multi',
   'Apache leaves a change in a multi that failed',
   // Coverage points for disks and server startup.
