@@ -85,7 +85,9 @@ test('writes, their digest, ticks and the start of a snapshot do not go through 
   const meter = new Meter();
   meter.step(() => {
     const client = world.connect();
-    expect(world.replica.startSnapshot()).toBe(true);
+    world.step({ kind: 'snapshotDue' });
+    client.setData('/wide/6', 'x');
+    expect(world.snapshots).toHaveLength(1);
     const replies = [
       client.create('/wide/new', { flags: 1 }),
       client.setData('/wide/7', 'x'),

@@ -334,11 +334,11 @@ describe('snapshots', () => {
     const client = world.connect({ timeoutMs: 4000 });
     for (let i = 0; i < 1500; i++) client.submit('create', create(`/n${i}`));
     client.replies();
+    world.step({ kind: 'snapshotDue' });
     client.create('/e', { flags: 1 });
     const expected = dumpTree(world.tree);
     const digest = world.tree.digest.value;
-    expect(world.replica.startSnapshot()).toBe(true);
-    expect(world.replica.startSnapshot()).toBe(false);
+    world.step({ kind: 'snapshotDue' });
     const source = world.snapshots[0];
     const chunks: Uint8Array[] = [];
     for (let chunk = source.next(), i = 0; chunk !== null; chunk = source.next(), i++) {
@@ -353,7 +353,10 @@ describe('snapshots', () => {
     expect([...state.sessions.values()].map(({ id, timeoutMs }) => [id, timeoutMs])).toEqual([[client.session, 4000]]);
     world.step({ kind: 'snapshotDone', zxid: source.zxid, error: undefined });
     expect(world.replica.lastSnapshot.zxid).toBe(source.zxid);
-    expect(world.replica.startSnapshot()).toBe(true);
+    expect(world.snapshots).toHaveLength(1);
+    world.step({ kind: 'snapshotDue' });
+    client.create('/next');
+    expect(world.snapshots).toHaveLength(2);
   });
 
   test('are taken after some transactions, with a new log file, and a failed one harms nothing', () => {

@@ -89,9 +89,4 @@ export class Replica extends Engine {
     this.snapshots.committed(this.#proposed, this.#broadcast.bytesAppended, this.state);
     this.#proposed = 0;
   }
-
-  /** Starts a snapshot of the applied state. False if one is already being written. */
-  startSnapshot(): boolean {
-    return this.snapshots.start(this.#broadcast.bytesAppended);
-  }
 }

@@ -126,7 +126,7 @@ export class Snapshots {
     const { snapBytes, logBytesMax } = this.#options;
     const dueTxns = this.#dueShare * (this.#options.snapCount ?? snapCountFor(state));
     const isDue = this.#txns > dueTxns || (snapBytes > 0 && logBytes - this.#bytesAtSnapshot > this.#dueBytes);
-    if (isDue && !this.#isWriting) this.start(logBytes);
+    if (isDue && !this.#isWriting) this.#start(logBytes);
     else if (logBytesMax > 0 && logBytes - this.#bytesAtRoll > logBytesMax) this.#roll(logBytes);
   }
 
@@ -135,16 +135,13 @@ export class Snapshots {
     if (!this.#isWriting) this.#txns = Infinity;
   }
 
-  /** Starts a snapshot of the applied state. False if one is already being written. */
-  start(logBytes: number): boolean {
-    if (this.#isWriting) return false;
+  #start(logBytes: number): void {
     this.#isWriting = true;
     this.#txns = 0;
     this.#bytesAtSnapshot = logBytes;
     this.drawThresholds();
     this.#roll(logBytes);
     this.#host.writeSnapshot(this.#sourceOf());
-    return true;
   }
 
   done(zxid: Zxid, wall: number, error: string | undefined): void {
