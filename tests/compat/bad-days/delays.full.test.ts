@@ -80,8 +80,13 @@ badDay("an observer's link is slower than the writes", {
     await day.write('leader', { count: 120, bytes: 40_000, everyMs: 200 });
     const committed = await zxidOf(leader);
     await sleep(1.5 * syncLimitMs);
-    // Corral has skipped the backlog with a SNAP.
-    expect((await zxidOf(observer)) < committed).toBe(observer.kind === 'apache');
+    if (observer.kind === 'apache') {
+      expect(await zxidOf(observer)).toBeLessThan(committed);
+    } else {
+      // Corral skips the first backlog with a SNAP. A second would not help, so it then sends its clients away.
+      const remedies = observer.logText().match(/It (asks for a snapshot|sends its clients away)/g);
+      expect([...new Set(remedies)]).toEqual(['It asks for a snapshot', 'It sends its clients away']);
+    }
     day.link.bytesPerSecond = Infinity;
   },
 });
