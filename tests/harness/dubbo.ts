@@ -6,7 +6,7 @@ import { mavenInstall } from './install.ts';
 /** The class path for `java -cp`, fetched on first use. */
 export async function dubboClasspath(): Promise<string> {
   const dir = await mavenInstall('dubbo', [
-    'org.apache.dubbo:dubbo:3.3.6',
+    'org.apache.dubbo:dubbo:3.3.7',
     'org.apache.curator:curator-x-discovery:5.9.0',
   ]);
   return join(dir, '*');

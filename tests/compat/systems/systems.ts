@@ -18,15 +18,17 @@ interface System {
 }
 
 const logger = 'org.slf4j:slf4j-simple:1.7.36';
+const hadoop = ['auth', 'common', 'hdfs', 'hdfs-client'].map((part) => `org.apache.hadoop:hadoop-${part}:3.5.0`);
 
 export const systems: readonly System[] = [
   { name: 'Kafka', artifacts: ['org.apache.kafka:kafka_2.13:3.9.2', logger], leaderNode: '/kafka/controller' },
-  { name: 'HBase', artifacts: ['org.apache.hbase:hbase-server:2.6.4-hadoop3', logger], leaderNode: '/hbase/master' },
   {
-    name: 'Hdfs',
-    artifacts: ['common', 'hdfs', 'hdfs-client'].map((part) => `org.apache.hadoop:hadoop-${part}:3.5.0`),
-    leaderNode: '/hadoop-ha/ns/ActiveStandbyElectorLock',
+    name: 'HBase',
+    // The Hadoop that it comes with does not run on Java 25.
+    artifacts: ['org.apache.hbase:hbase-server:2.6.4-hadoop3', ...hadoop, logger],
+    leaderNode: '/hbase/master',
   },
+  { name: 'Hdfs', artifacts: hadoop, leaderNode: '/hadoop-ha/ns/ActiveStandbyElectorLock' },
   {
     name: 'Solr',
     artifacts: ['org.apache.solr:solr-test-framework:9.10.1'],
