@@ -11,7 +11,8 @@ ln -s corral "$root/usr/local/bin/zkServer.sh"
 
 # The Kerberos library is loaded on demand, so ldd does not list it for the executable.
 gssapi=$(dpkg-query --listfiles libgssapi-krb5-2 | grep '/libgssapi_krb5\.so\.2$')
-for library in $(ldd "$executable" "$gssapi" | grep -o '/[^ :]*\.so[^ :]*'); do
+# Debian's own libraries come first. The image would not find a newer compiler's, which lie elsewhere.
+for library in $(LD_LIBRARY_PATH="/lib/$(uname -m)-linux-gnu" ldd "$executable" "$gssapi" | grep -o '/[^ :]*\.so[^ :]*'); do
   install -D -m 0755 "$library" "$root$library"
 done
 

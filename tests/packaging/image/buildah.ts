@@ -48,9 +48,7 @@ export async function engineOf(buildah: Buildah, image: string): Promise<Engine>
 export async function buildLastStage(buildah: Buildah, executable: string, image: string): Promise<void> {
   const context = scratch();
   await aptInstall(['libatomic1']);
-  // A newer compiler's libraries may come first on this machine, in a place where the image would not look.
-  const env = { LD_LIBRARY_PATH: '/lib/x86_64-linux-gnu:/lib/aarch64-linux-gnu' };
-  await run('sh', [asset('deploy/image-root.sh'), executable, join(context, 'image')], { env });
+  await run('sh', [asset('deploy/image-root.sh'), executable, join(context, 'image')]);
   const working = await buildah('from', 'scratch');
   await run('mv', [join(context, 'image'), await buildah('mount', working)]);
   await buildah('commit', '--quiet', '--rm', '--disable-compression', working, 'localhost/built');
