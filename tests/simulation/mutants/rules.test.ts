@@ -17,6 +17,7 @@ const brokenByMutants = new Set(mutantNames().map((name) => describeMutant(name)
 const otherBreaches: readonly (readonly [rule: Sim.RuleName, what: string, check: () => Promise<void>])[] = [
   ['anyStart', 'an empty server votes', checkEmptyVoter],
   ['determinism', 'the core calls Math.random', checkRealRandomness],
+  ['electorate', 'a truncated configuration stays', checkCutConfiguration],
 ];
 
 async function checkEmptyVoter(): Promise<void> {
@@ -26,12 +27,26 @@ async function checkEmptyVoter(): Promise<void> {
   expect(violation).toContain('serves without /late');
 }
 
-async function checkRealRandomness(): Promise<void> {
+/** The simulator with a defect that no random run finds. */
+async function simulatorWith(file: string, right: string, wrong: string): Promise<typeof Sim> {
   const lab = new MutantLab(asset('packages/sim/dist/index.js'));
   onTestFinished(() => lab.close());
-  const file = 'packages/core/src/zab/history-identity.ts';
-  const source = readFileSync(asset(file), 'utf8').replace('this.#random()', 'Math.random()');
-  const mutant = (await import(pathToFileURL(await lab.makeWith('random', file, source)).href)) as typeof Sim;
+  const source = readFileSync(asset(file), 'utf8').replace(right, wrong);
+  return (await import(pathToFileURL(await lab.makeWith('edited', file, source)).href)) as typeof Sim;
+}
+
+async function checkCutConfiguration(): Promise<void> {
+  const [right, wrong] = [
+    'historyReplaced: () => this.#matchHistory()',
+    'historyReplaced: () => this.#app.configured()',
+  ];
+  const mutant = await simulatorWith('packages/core/src/zab/zab-node.ts', right, wrong);
+  const script = readFileSync(asset('packages/sim/scenarios/A51-cut-and-left-alone.scenario'), 'utf8');
+  expect(mutant.runScenario(script).failure).toContain('invariant 53 (electorate)');
+}
+
+async function checkRealRandomness(): Promise<void> {
+  const mutant = await simulatorWith('packages/core/src/zab/history-identity.ts', 'this.#random()', 'Math.random()');
   const traces = (): string[] => [1, 2, 3].map((each) => mutant.runSeed(each).trace);
   expect(traces()).not.toEqual(traces());
 }
