@@ -7,7 +7,7 @@
 //   --only LIST     of rest, snapshot, reconnect, ephemerals, children, sync, writes, leak, and on Corral alone backup,
 //                   history, search
 //   --servers LIST  of corral, apache
-//   --requests N    after a round to warm up, an event is repeated until this many were due during it (100000)
+//   --requests N    after a round to warm up, an event is repeated until this many were due in quiet windows (100000)
 //   --seconds N     the shortest window (4; with --neighbors 3)
 //   --rate N        requests a second (1000)
 //   --scale N       a factor for the numbers of nodes, sessions, large writes and leaked watches (1)
@@ -24,14 +24,15 @@ import { checkOpenFiles, machineFacts, machineWarnings } from '../compare/machin
 import { fill, load } from '../compare/measure.ts';
 import { withAll } from '../compare/servers.ts';
 import type { ServerKind, Servers } from '../compare/servers.ts';
-import { quietCoresMax, untilWarm } from '../compare/stats.ts';
+import { untilWarm } from '../compare/stats.ts';
 import { createChildren, events, settings } from './events.ts';
 import { quantilesOf } from './latency.ts';
 import { leakSettings } from './neighbors.ts';
+import { isDisturbed, lacksWindows, quietest, stealCoresMax } from './pool.ts';
 import { publishDay, renderDay } from './report.ts';
-import { missesOf, saturatedOf, totalOf } from './results.ts';
+import { missesOf, saturatedOf } from './results.ts';
 import { mixOf, playRound } from './round.ts';
-import type { Day, Result } from './round.ts';
+import type { Day, Played } from './round.ts';
 import { fullSizes } from './stage.ts';
 import type { Sizes } from './stage.ts';
 
@@ -73,13 +74,13 @@ const names = options.only?.split(',') ?? (tls && !neighbors ? ['rest', 'reconne
 const unscaled = neighbors ? { ...fullSizes, nodes: fullSizes.nodes / 10 } : fullSizes;
 const scaled = Object.entries(unscaled).map(([name, size]) => [name, Math.ceil(size * Number(options.scale))]);
 const sizes = Object.fromEntries(scaled) as Sizes;
-const results = new Samples<Result>();
-const waits = new Samples<readonly number[]>();
+const requests = Number(options.requests);
+const windows = new Samples<Played>();
 const memory: Record<string, number[]> = {};
 const day: Day = { sizes, seconds, perSecond: Math.ceil(Number(options.rate)) };
 const warmupsMax = tls || neighbors ? 3 : 8;
-/** Long turns need few pauses between the two ensembles. */
-const roundsPerTurn = 7;
+/** The machine's speed drifts within minutes, but each change from Corral to Apache costs a pause. */
+const roundsPerTurn = 2;
 const settleMs = Math.min(30_000, 10_000 * seconds);
 
 async function prepare(servers: Servers): Promise<void> {
@@ -93,7 +94,7 @@ async function prepare(servers: Servers): Promise<void> {
 
 function lacksRequests(kind: ServerKind, name: string): boolean {
   if (kind !== 'corral' && events[name].isCorralOnly === true) return false;
-  return totalOf(results.get(`${kind} ${name}`) ?? [], 'requests') < Number(options.requests);
+  return lacksWindows(windows.get(`${kind} ${name}`) ?? [], requests);
 }
 
 let lastKind: ServerKind | undefined;
@@ -112,9 +113,7 @@ async function playTurn(turn: number, chosen: readonly string[], servers: Server
       console.error(
         `round ${round}, ${kind}, ${own[at]}: p50 ${p50}, p99 ${p99}, p99.9 ${p999}, max ${max} ms; lasted ${ms} ms, ${lostSessions} sessions lost, steal ${stealCores} cores, ${idlePercent} % idle`,
       );
-      if (round === 0) continue;
-      results.add(`${kind} ${own[at]}`, played.result);
-      waits.add(`${kind} ${own[at]}`, played.waits);
+      if (round > 0) windows.add(`${kind} ${own[at]}`, played);
     }
   }
 }
@@ -151,15 +150,16 @@ const facts = [...(await machineFacts(kinds)), ...warnings];
 const lines = names.includes('leak') ? [...settings, ...leakSettings(sizes)] : settings;
 const subjects = kinds.map((kind) => ({ kind, size: 3, tls, checkout: undefined, settings: lines }));
 await withAll(subjects, measure);
-const noisy = [...results.values()].flat().filter(({ stealCores }) => stealCores > quietCoresMax).length;
-if (noisy > 0) facts.push(`**warning:** in ${noisy} windows, the hypervisor withheld over ${quietCoresMax} cores`);
-const pooled = Object.fromEntries([...waits].map(([key, rounds]) => [key, quantilesOf(rounds.flat())]));
+const pools = [...windows].map(([key, played]) => ({ key, chosen: quietest(played, requests) }));
+const noisy = pools.flatMap(({ chosen }) => chosen).filter(isDisturbed).length;
+if (noisy > 0)
+  facts.push(`**warning:** in ${noisy} pooled windows, the hypervisor withheld over ${stealCoresMax} cores`);
 const stored = {
   facts,
   perSecond: day.perSecond,
   ...(!neighbors && { memory }),
-  pooled,
-  results: Object.fromEntries(results),
+  pooled: Object.fromEntries(pools.map(({ key, chosen }) => [key, quantilesOf(chosen.flatMap(({ waits }) => waits))])),
+  results: Object.fromEntries([...windows].map(([key, played]) => [key, played.map(({ result }) => result)])),
 };
 console.log(renderDay(stored));
 for (const miss of missesOf(stored)) console.log(`Missed: ${miss}.`);

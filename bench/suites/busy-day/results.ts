@@ -11,7 +11,7 @@ export interface DayResults {
   readonly perSecond: number;
   /** The rounds by server and event, such as `corral snapshot`. */
   readonly results: Readonly<Record<string, readonly Result[] | undefined>>;
-  /** The waits of all rounds together, with the same keys. */
+  /** The waits of the quiet rounds together (pool.ts), with the same keys. */
   readonly pooled: Readonly<Record<string, Quantiles | undefined>>;
   /** The resident MB of each member, by server and moment, such as `apache restarted`. */
   readonly memory?: Readonly<Record<string, readonly number[] | undefined>>;
@@ -36,7 +36,7 @@ export const medianOf = (rounds: readonly Result[], figure: Figure): number | un
 export const totalOf = (rounds: readonly Result[], figure: Figure): number =>
   rounds.reduce((sum, round) => sum + round[figure], 0);
 
-/** A quantile of all rounds of a server and event. NaN if they did not run. */
+/** A quantile of the pool of a server and event. NaN if they did not run. */
 export const waitOf = ({ pooled }: DayResults, key: string, figure: keyof Quantiles): number =>
   pooled[key]?.[figure] ?? NaN;
 
