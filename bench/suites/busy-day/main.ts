@@ -90,6 +90,8 @@ async function prepare(servers: Servers): Promise<void> {
   if (names.includes('children')) await createChildren(servers.ensemble.member(1).port, sizes);
   const job = { ...mixOf(sizes), warmupSeconds: 2 * seconds, seconds, count: 0 };
   await untilWarm(warmupsMax, () => load(servers, job));
+  // That load batches its writes, so neither compiler has seen much of the path of a single write.
+  await load(servers, { ...job, connections: servers.subject.size, warmupSeconds: 4 * seconds });
 }
 
 function lacksRequests(kind: ServerKind, name: string): boolean {

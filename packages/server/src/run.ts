@@ -60,7 +60,7 @@ async function runOnce(
   const logger = makeLogger(loaded);
   await logger.open();
   chooseInternals(loaded.config.nodeInternals);
-  setV8Flags(heapFor(availableMemory().container), env);
+  setV8Flags(heapFor(availableMemory().container), env, loaded.ensemble !== undefined);
   const started = await start(loaded, logger, env);
   const outcome = typeof started === 'object' ? await serve(started, loaded, logger, stop) : started;
   if (outcome !== 'full') return outcome;

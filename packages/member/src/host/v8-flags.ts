@@ -10,6 +10,10 @@ import { collectYoungEarly } from './young-generation.ts';
 // memory reducer, which takes a moderate load for none, would compact the heap while requests wait (garbage.ts).
 // young-generation.ts needs gc().
 const undisturbed = '--no-flush-bytecode --memory-reducer-gc-count=0 --expose-gc';
+// At 100 writes a second, V8 would take many minutes to optimize the path of a write, which is a tenth slower until then.
+// Compiling sooner costs CPU time after a start, so only members do it: each of their writes passes three servers.
+// Maglev keeps its threshold, so that the code of an election is not compiled while writes wait.
+const optimizedEarly = '--invocation-count-for-turbofan=1000';
 // It grows in one step, or resident memory would creep up for hours under a steady load, like a leak.
 const inOneStep = '--semi-space-growth-factor=64';
 
@@ -33,15 +37,16 @@ export const heapFor = (memoryBytes: number): Heap =>
   memoryBytes <= smallMemoryBytes ? 'small' : memoryBytes <= mediumMemoryBytes ? 'medium' : 'large';
 
 /** Call it before data is loaded or a thread starts. Later calls do nothing: Node warns that a change can crash. */
-export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv): void {
+export function setV8Flags(heap: Heap, env: NodeJS.ProcessEnv, isMember = false): void {
   if (areSet) return;
   areSet = true;
   if (!usesInternals()) return;
   const { old, young } = heaps[heap];
   const isYoungChosen = hasNodeOption(/semi[-_]space/, env);
+  const compiler = isMember && heap !== 'small' ? optimizedEarly : '';
   // Writes in flight survive one garbage collection, so V8 would take them for long-lived and allocate all later ones
   // in the old generation. That costs a tenth of the throughput.
-  setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${isYoungChosen ? '' : young}`);
+  setFlagsFromString(`--no-allocation-site-pretenuring ${old} ${compiler} ${isYoungChosen ? '' : young}`);
   if (heap !== 'small') collectYoungEarly();
 }
 
