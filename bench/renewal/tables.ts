@@ -37,7 +37,7 @@ export const tables: readonly Table[] = [
   },
   { name: 'failover', page: benchmarkPage, command: 'failover', minutes: 12 },
   { name: 'busy-day', page: benchmarkPage, command: 'busy-day', minutes: 60 },
-  { name: 'busy-day-neighbors', page: benchmarkPage, command: 'busy-day --neighbors', minutes: 14 },
+  { name: 'busy-day-neighbors', page: benchmarkPage, command: 'busy-day --neighbors', minutes: 20 },
   { name: 'sizing', page: sizingPage, command: 'sizing', minutes: 2 },
   { name: 'tree', page: sizingPage, command: 'tree', minutes: 5 },
   { name: 'clients', page: libraryPage, command: `clients --seconds 1 ${write}`, minutes: 4 },
