@@ -1,8 +1,9 @@
-// Which windows of an event count for its waits. One window in which the hypervisor withholds a tenth of a core has
-// enough slow requests to decide the p99 of all. So windows are chosen by that figure, and never by their waits.
+// The choice of the windows whose waits are pooled. One window in which the hypervisor withholds a tenth of a core has
+// enough slow requests to decide the p99 of all. So windows are chosen by the withheld time, and never by their waits.
 
 import type { Played } from './round.ts';
 
+/** Stricter than the comparison's `quietCoresMax`, because a tail suffers long before a rate does. */
 export const stealCoresMax = 0.05;
 /** Bounds the repetitions on a machine that stays noisy. */
 const requestsFactorMax = 1.5;
