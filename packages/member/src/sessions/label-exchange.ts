@@ -3,6 +3,7 @@
 //   new          labels that the receiver cannot have yet
 //   again        labels that the receiver may have
 //   since ZXID   a learner has joined, and asks for the labels that it has missed
+//   flush        a reader waits for the labels that the receiver holds back for its next batch
 
 import type { InputBody } from '@corral/core';
 import { timeShare } from '@corral/platform';
@@ -12,6 +13,13 @@ import type { LabelRecord } from '@corral/storage';
 import type { LabelStore } from './label-store.ts';
 
 type Recipients = (sid: number) => boolean;
+
+interface Listener {
+  /** Labels of another member are in the store, and not yet in its files. */
+  added(): void;
+  asked(): void;
+  readonly failed: (error: unknown) => void;
+}
 
 const recordsPerMessage = 256;
 /**
@@ -27,33 +35,31 @@ const everyone: Recipients = () => true;
 export class LabelExchange {
   readonly #store: LabelStore;
   readonly #step: (input: InputBody) => void;
-  readonly #added: () => void;
-  readonly #failed: (error: unknown) => void;
+  readonly #listener: Listener;
   /** Ids of the members that have just joined, and are being sent the client labels (who wrote) that they missed. */
   readonly #joining = new Set<number>();
   #queue = Promise.resolve();
   #queuedBytes = 0;
 
-  constructor(
-    store: LabelStore,
-    step: (input: InputBody) => void,
-    added: () => void,
-    failed: (error: unknown) => void,
-  ) {
+  constructor(store: LabelStore, step: (input: InputBody) => void, listener: Listener) {
     this.#store = store;
     this.#step = step;
-    this.#added = added;
-    this.#failed = failed;
+    this.#listener = listener;
   }
 
   publish(records: readonly LabelRecord[]): void {
-    this.#send('new', records, everyone).catch(this.#failed);
+    this.#send('new', records, everyone).catch(this.#listener.failed);
+  }
+
+  /** Asks the other members to publish now. */
+  ask(to: Recipients = everyone): void {
+    this.#sendText('flush\n', to);
   }
 
   /** On a learner that has joined a leader: exchanges client labels (who wrote) from `zxid` on, in both directions. */
   joined(zxid: number): void {
     this.#sendText(`since ${formatZxid(zxid)}\n`, everyone);
-    this.#repeat(zxid, everyone).catch(this.#failed);
+    this.#repeat(zxid, everyone).catch(this.#listener.failed);
   }
 
   /** Queues a message from member `from`. It is handled later, because the engine is in the middle of an event. */
@@ -64,23 +70,28 @@ export class LabelExchange {
     this.#queuedBytes += size;
     this.#queue = this.#queue
       .then(() => this.#handle(from, text))
-      .catch(this.#failed)
+      .catch(this.#listener.failed)
       .finally(() => (this.#queuedBytes -= size));
   }
 
   async #handle(from: number, text: string): Promise<void> {
+    // A leader passes a message on to its other learners. On a learner, this names nobody.
+    const others: Recipients = (sid) => sid !== from;
+    if (text === 'flush\n') {
+      this.ask(others);
+      return this.#listener.asked();
+    }
     const [head, kind, zxid] = /^(?:(new|again)|since (0x[\da-f]{1,14}))\n/.exec(text) ?? [];
     if (head === undefined) return;
-    if (kind === undefined) return void this.#answer(from, Number(zxid)).catch(this.#failed);
+    if (kind === undefined) return void this.#answer(from, Number(zxid)).catch(this.#listener.failed);
     const added: LabelRecord[] = [];
     for (const record of await parseLabels(text.slice(head.length))) {
       if (kind === 'again' && (await this.#store.has(record))) continue;
       this.#store.add(record);
       added.push(record);
     }
-    this.#added();
-    // A leader forwards the new client labels to its other learners. On a learner, this sends nothing.
-    await this.#send(kind, added, (sid) => sid !== from);
+    this.#listener.added();
+    await this.#send(kind, added, others);
   }
 
   async #answer(learner: number, zxid: number): Promise<void> {

@@ -15,13 +15,17 @@ import { identityNames } from './connection-record.ts';
 import type { SessionHistory } from './history.ts';
 import { LabelExchange } from './label-exchange.ts';
 import { LabelStore } from './label-store.ts';
+import { paced } from './paced.ts';
 
-/** New labels are stored and sent at once. After a burst, they go in batches, because each append delays requests. */
-const batches = { burst: 20, everyMs: 150 };
+/**
+ * Each batch delays requests on every member. So a busy server hurries only with a label that the others cannot show yet.
+ * The rest matters to readers of the files, who ask for it.
+ */
+const batchEveryMs = { unknown: 150, known: 1000 };
 const sweepMs = 500;
 const labelsPerSweep = 1000;
-/** Time allowed for a client label (who wrote) to arrive from another member after its transaction. */
-const arrivalMs = batches.everyMs + 100;
+/** Time allowed for the other members to send the client labels (who wrote) that they hold back. */
+const arrivalMs = 250;
 /** After rejoining a leader, resend the client labels (who wrote) of this many earlier zxids: they may be lost. */
 const zxidsRepeated = 4096;
 const warningIntervalMs = 600_000;
@@ -44,11 +48,10 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   /** Each connection's client label (name, address, identities), indexed by connection id: every write looks it up. */
   readonly #labeled: (Labeled | undefined)[] = [];
   readonly #unpublished: LabelRecord[] = [];
+  readonly #flushSoon = paced(batchEveryMs.unknown, () => this.flush());
+  readonly #flushLater = paced(batchEveryMs.known, () => this.flush());
   #loaded: Promise<void> | undefined;
   #sweeping: NodeJS.Timeout | undefined;
-  #isFlushDue = false;
-  /** The time of the latest batch if all had been evenly spaced. */
-  #batchAt = -Infinity;
   #warnedAt = -Infinity;
   /** The Zab role objects for which client labels were exchanged, and this member's last zxid in the latest role. */
   readonly #roles = new WeakSet<object>();
@@ -59,7 +62,11 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     this.#logger = logger;
     this.#store = new LabelStore(new LabelFiles(snapDir, this.#failed), () => history.parts.engine().inspect());
     const send = (input: InputBody): void => (this.#stopped.signal.aborted ? undefined : step(input));
-    this.#exchange = new LabelExchange(this.#store, send, () => this.#flushSoon(), this.#failed);
+    this.#exchange = new LabelExchange(this.#store, send, {
+      added: this.#flushLater,
+      asked: () => this.flush(),
+      failed: this.#failed,
+    });
   }
 
   readonly #failed = (error: unknown): void => {
@@ -114,16 +121,19 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   async textFrom(zxid: number): Promise<string> {
     const engine = this.#history.parts.engine();
     const block = labelBlockOf(zxid);
-    if (engine.zab !== undefined && engine.inspect().tree.lastZxid < block + zxidsPerBlock + zxidsRepeated)
+    if (engine.zab !== undefined && engine.inspect().tree.lastZxid < block + zxidsPerBlock + zxidsRepeated) {
+      this.#exchange.ask();
       await sleep(arrivalMs);
+    }
     return formatLabels((await this.#store.files.read(block)).filter((record) => record.zxid >= zxid));
   }
 
   // Hooks that the engine calls synchronously while it handles requests and commits.
 
   named(connection: LabelSource): void {
-    if (connection.session !== undefined)
-      this.#record({ zxid: 0, session: connection.session.id, label: this.#label(connection).label });
+    if (connection.session === undefined) return;
+    this.#record({ zxid: 0, session: connection.session.id, label: this.#label(connection).label });
+    this.#flushSoon();
   }
 
   wrote(connection: LabelSource, header: TxnHeader, txn: Txn): void {
@@ -133,12 +143,14 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     const labeled = current ?? this.#label(connection);
     labeled.storedUntil = labelBlockOf(header.zxid) + zxidsPerBlock;
     this.#record({ zxid: header.zxid, session: header.clientId, label: labeled.label });
+    if (current === undefined) this.#flushSoon();
+    else this.#flushLater();
   }
 
   closing({ clientId, zxid }: TxnHeader): void {
     if (this.#store.labelOf(clientId) === undefined) return;
     const deletesNodes = this.#history.parts.engine().inspect().tree.ephemeralsOf(clientId).size > 0;
-    if (deletesNodes && this.#store.renew(clientId, zxid)) this.#flushSoon();
+    if (deletesNodes && this.#store.renew(clientId, zxid)) this.#flushLater();
   }
 
   received(from: number, bytes: Uint8Array): void {
@@ -163,21 +175,10 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   #record(record: LabelRecord): void {
     this.#store.add(record);
     if (this.#history.parts.engine().zab !== undefined) this.#unpublished.push(record);
-    this.#flushSoon();
-  }
-
-  #flushSoon(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    const now = performance.now();
-    this.#batchAt = Math.max(this.#batchAt, now - batches.burst * batches.everyMs) + batches.everyMs;
-    if (this.#batchAt <= now) setImmediate(() => this.flush());
-    else setTimeout(() => this.flush(), this.#batchAt - now).unref();
   }
 
   /** Writes the new client labels (name, address, identities) to disk, and sends them to the other members. */
   flush(): void {
-    this.#isFlushDue = false;
     void this.#store.files.flush();
     this.#exchange.publish(this.#unpublished.splice(0));
   }

@@ -64,7 +64,7 @@ it('appends the labels of many writers in batches, and loses none', async () => 
     await zk.set('/', '');
   }
   expect(flushes).toHaveBeenCalled();
-  expect(flushes.mock.calls.length).toBeLessThan(22 + (performance.now() - startedAt) / 50);
+  expect(flushes.mock.calls.length).toBeLessThan(44 + (performance.now() - startedAt) / 50);
   const stored = () => readFileSync(join(scene.dataDir, 'version-2', 'clients.0'), 'utf8');
   await eventually(() => expect(stored().match(/app-\d+/g)).toEqual(names));
 });
@@ -88,6 +88,20 @@ it('copies labels to all members, also to one that joins later, and keeps them w
       const labels = txns.map(({ session, zxid }) => server.facts.labels.labelAt(BigInt(session), Number(zxid)));
       expect((await Promise.all(labels)).map((label) => label?.name)).toEqual(['app-0', 'app-1', 'app-2']);
     });
+});
+
+it('has each other member send its batch once, before the labels are read', async () => {
+  const start = await apiMembers();
+  const members = await Promise.all([start(1), start(2), start(3)]);
+  await eventually(() => expect(members.filter(({ server }) => !server.facts.serving().serving)).toEqual([]));
+  const labels = members.map(({ server }) => server.facts.labels as SessionLabels);
+  const flushes = labels.map((each) => vi.spyOn(each, 'flush'));
+  for (const reader of labels) {
+    for (const flush of flushes) flush.mockClear();
+    await reader.textFrom(members[0].server.facts.lastZxid());
+    const expected = labels.map((each) => (each === reader ? 0 : 1));
+    await eventually(() => expect(flushes.map(({ mock }) => mock.calls.length)).toEqual(expected));
+  }
 });
 
 it('shows the name in the lists of sessions and of lock holders', async () => {
