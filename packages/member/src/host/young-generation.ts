@@ -8,8 +8,8 @@ import { runInNewContext } from 'node:vm';
 type Collector = (options: { readonly type: 'minor' }) => void;
 
 const checkMs = 100;
-/** A collection takes half a millisecond even if nothing survives. */
-const usedBytesMin = 1 << 20;
+/** A collection takes about a millisecond even if nothing survives, and a write waits for those of several members. */
+const usedBytesMin = 4 << 20;
 /** A thread that is busier keeps the whole space, because the additional collections would cost it throughput. */
 const utilizationMax = 0.8;
 
