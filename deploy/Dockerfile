@@ -1,5 +1,5 @@
 # Corral as an image. Build it in a clone of the repository:
-#   docker build -t corral:0.5.0 -f deploy/Dockerfile .
+#   docker build -t corral:0.6.0 -f deploy/Dockerfile .
 # The executable embeds the Node.js of this image.
 ARG NODE_IMAGE=docker.io/library/node:26-bookworm-slim
 FROM $NODE_IMAGE AS build

@@ -3,7 +3,7 @@
 name: corral
 
 x-member: &member
-  image: corral:0.5.0
+  image: corral:0.6.0
   read_only: true
   # The executable loads its native addon from here, and Docker's default is noexec.
   tmpfs: ['/tmp:exec']
