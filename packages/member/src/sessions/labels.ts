@@ -56,6 +56,8 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   /** The Zab role objects for which client labels were exchanged, and this member's last zxid in the latest role. */
   readonly #roles = new WeakSet<object>();
   #exchangedUpTo = 0;
+  /** A label up to this zxid that is still missing will not come, so a search waits only once. */
+  #gatheredUpTo = 0;
 
   constructor(history: SessionHistory, snapDir: string, step: (input: InputBody) => void, logger: Logger) {
     this.#history = history;
@@ -113,19 +115,28 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     };
   }
 
-  labelAt(session: bigint, zxid: number): Promise<ClientLabel | undefined> {
-    return this.#store.files.index.labelAt(session, zxid);
+  async labelAt(session: bigint, zxid: number): Promise<ClientLabel | undefined> {
+    const { index } = this.#store.files;
+    const label = await index.labelAt(session, zxid);
+    if (label !== undefined || zxid <= this.#gatheredUpTo) return label;
+    await this.#gather(zxid);
+    return index.labelAt(session, zxid);
   }
 
   /** The stored client labels (who wrote) from `zxid` to the end of the file that covers it, as JSON lines. */
   async textFrom(zxid: number): Promise<string> {
+    await this.#gather(zxid);
+    return formatLabels((await this.#store.files.read(labelBlockOf(zxid))).filter((record) => record.zxid >= zxid));
+  }
+
+  /** Waits for the labels that other members hold back, unless the file that covers `zxid` is long complete. */
+  async #gather(zxid: number): Promise<void> {
     const engine = this.#history.parts.engine();
-    const block = labelBlockOf(zxid);
-    if (engine.zab !== undefined && engine.inspect().tree.lastZxid < block + zxidsPerBlock + zxidsRepeated) {
-      this.#exchange.ask();
-      await sleep(arrivalMs);
-    }
-    return formatLabels((await this.#store.files.read(block)).filter((record) => record.zxid >= zxid));
+    const { lastZxid } = engine.inspect().tree;
+    if (engine.zab === undefined || lastZxid >= labelBlockOf(zxid) + zxidsPerBlock + zxidsRepeated) return;
+    this.#exchange.ask();
+    await sleep(arrivalMs);
+    this.#gatheredUpTo = lastZxid;
   }
 
   // Hooks that the engine calls synchronously while it handles requests and commits.
@@ -141,10 +152,13 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     if (current !== undefined && header.zxid < current.storedUntil) return;
     if (txn.kind === 'createSession' || txn.kind === 'closeSession') return;
     const labeled = current ?? this.#label(connection);
-    labeled.storedUntil = labelBlockOf(header.zxid) + zxidsPerBlock;
+    const block = labelBlockOf(header.zxid);
+    // A reader asks only for a missing label, and would take an earlier one of this block for the current one.
+    const canWait = current !== undefined && !this.#store.isStored(header.clientId, block);
+    labeled.storedUntil = block + zxidsPerBlock;
     this.#record({ zxid: header.zxid, session: header.clientId, label: labeled.label });
-    if (current === undefined) this.#flushSoon();
-    else this.#flushLater();
+    if (canWait) this.#flushLater();
+    else this.#flushSoon();
   }
 
   closing({ clientId, zxid }: TxnHeader): void {

@@ -90,15 +90,22 @@ it('copies labels to all members, also to one that joins later, and keeps them w
     });
 });
 
-it('has each other member send its batch once, before the labels are read', async () => {
+it.each([
+  ['the text of the labels', (labels, zxid) => labels.textFrom(zxid)],
+  ['a missing label', (labels, zxid) => labels.labelAt(1n, zxid).then(() => labels.labelAt(2n, zxid))],
+])('has each other member send its batch once, before it reads %s', async (_, read) => {
   const start = await apiMembers();
   const members = await Promise.all([start(1), start(2), start(3)]);
   await eventually(() => expect(members.filter(({ server }) => !server.facts.serving().serving)).toEqual([]));
   const labels = members.map(({ server }) => server.facts.labels as SessionLabels);
+  // A short anonymous session makes transactions, and no label.
+  await (await connect(`127.0.0.1:${members[0].port}`)).close();
+  const zxid = members[0].server.facts.lastZxid();
+  await eventually(() => expect(members.map(({ server }) => server.facts.lastZxid())).toEqual([zxid, zxid, zxid]));
   const flushes = labels.map((each) => vi.spyOn(each, 'flush'));
   for (const reader of labels) {
     for (const flush of flushes) flush.mockClear();
-    await reader.textFrom(members[0].server.facts.lastZxid());
+    await read(reader, zxid);
     const expected = labels.map((each) => (each === reader ? 0 : 1));
     await eventually(() => expect(flushes.map(({ mock }) => mock.calls.length)).toEqual(expected));
   }
