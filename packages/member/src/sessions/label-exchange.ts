@@ -75,7 +75,7 @@ export class LabelExchange {
   }
 
   async #handle(from: number, text: string): Promise<void> {
-    // A leader passes a message on to its other learners. On a learner, this names nobody.
+    // A leader passes a message on to its other learners. A learner has no other recipient.
     const others: Recipients = (sid) => sid !== from;
     if (text === 'flush\n') {
       this.ask(others);
