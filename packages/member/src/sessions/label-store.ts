@@ -58,16 +58,10 @@ export class LabelStore {
     return open.map((record) => ({ ...record, zxid: 0 }));
   }
 
-  /** True if a file from zxid `first` on has a client label of this session. */
-  isStored(session: bigint, first: number): boolean {
-    const zxid = this.#find(session)?.zxid ?? 0;
-    return zxid > 0 && zxid >= first;
-  }
-
   /** Stores a session's client label again at `zxid`, unless a file from zxid `first` on has it. True if stored. */
   renew(session: bigint, zxid: number, first = labelBlockOf(zxid)): boolean {
     const latest = this.#find(session);
-    if (latest === undefined || this.isStored(session, first)) return false;
+    if (latest === undefined || (latest.zxid > 0 && latest.zxid >= first)) return false;
     this.add({ ...latest, zxid });
     return true;
   }

@@ -17,11 +17,8 @@ import { LabelExchange } from './label-exchange.ts';
 import { LabelStore } from './label-store.ts';
 import { paced } from './paced.ts';
 
-/**
- * Each batch delays requests on every member. So a busy server hurries only with a label that the others cannot show yet.
- * The rest matters to readers of the files, who ask for it.
- */
-const batchEveryMs = { unknown: 150, known: 1000 };
+/** Each batch delays requests on every member, but a crash loses the labels that wait for the next one. */
+const batchEveryMs = 150;
 const sweepMs = 500;
 const labelsPerSweep = 1000;
 /** Time allowed for the other members to send the client labels (who wrote) that they hold back. */
@@ -48,8 +45,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   /** Each connection's client label (name, address, identities), indexed by connection id: every write looks it up. */
   readonly #labeled: (Labeled | undefined)[] = [];
   readonly #unpublished: LabelRecord[] = [];
-  readonly #flushSoon = paced(batchEveryMs.unknown, () => this.flush());
-  readonly #flushLater = paced(batchEveryMs.known, () => this.flush());
+  readonly #flushSoon = paced(batchEveryMs, () => this.flush());
   #loaded: Promise<void> | undefined;
   #sweeping: NodeJS.Timeout | undefined;
   #warnedAt = -Infinity;
@@ -65,7 +61,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     this.#store = new LabelStore(new LabelFiles(snapDir, this.#failed), () => history.parts.engine().inspect());
     const send = (input: InputBody): void => (this.#stopped.signal.aborted ? undefined : step(input));
     this.#exchange = new LabelExchange(this.#store, send, {
-      added: this.#flushLater,
+      added: this.#flushSoon,
       asked: () => this.flush(),
       failed: this.#failed,
     });
@@ -144,7 +140,6 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   named(connection: LabelSource): void {
     if (connection.session === undefined) return;
     this.#record({ zxid: 0, session: connection.session.id, label: this.#label(connection).label });
-    this.#flushSoon();
   }
 
   wrote(connection: LabelSource, header: TxnHeader, txn: Txn): void {
@@ -152,19 +147,14 @@ export class SessionLabels implements LabelProbe, ClientLabels {
     if (current !== undefined && header.zxid < current.storedUntil) return;
     if (txn.kind === 'createSession' || txn.kind === 'closeSession') return;
     const labeled = current ?? this.#label(connection);
-    const block = labelBlockOf(header.zxid);
-    // A reader asks only for a missing label, and would take an earlier one of this block for the current one.
-    const canWait = current !== undefined && !this.#store.isStored(header.clientId, block);
-    labeled.storedUntil = block + zxidsPerBlock;
+    labeled.storedUntil = labelBlockOf(header.zxid) + zxidsPerBlock;
     this.#record({ zxid: header.zxid, session: header.clientId, label: labeled.label });
-    if (canWait) this.#flushLater();
-    else this.#flushSoon();
   }
 
   closing({ clientId, zxid }: TxnHeader): void {
     if (this.#store.labelOf(clientId) === undefined) return;
     const deletesNodes = this.#history.parts.engine().inspect().tree.ephemeralsOf(clientId).size > 0;
-    if (deletesNodes && this.#store.renew(clientId, zxid)) this.#flushLater();
+    if (deletesNodes && this.#store.renew(clientId, zxid)) this.#flushSoon();
   }
 
   received(from: number, bytes: Uint8Array): void {
@@ -189,6 +179,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   #record(record: LabelRecord): void {
     this.#store.add(record);
     if (this.#history.parts.engine().zab !== undefined) this.#unpublished.push(record);
+    this.#flushSoon();
   }
 
   /** Writes the new client labels (name, address, identities) to disk, and sends them to the other members. */

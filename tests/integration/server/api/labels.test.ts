@@ -64,7 +64,7 @@ it('appends the labels of many writers in batches, and loses none', async () => 
     await zk.set('/', '');
   }
   expect(flushes).toHaveBeenCalled();
-  expect(flushes.mock.calls.length).toBeLessThan(44 + (performance.now() - startedAt) / 50);
+  expect(flushes.mock.calls.length).toBeLessThan(22 + (performance.now() - startedAt) / 50);
   const stored = () => readFileSync(join(scene.dataDir, 'version-2', 'clients.0'), 'utf8');
   await eventually(() => expect(stored().match(/app-\d+/g)).toEqual(names));
 });
