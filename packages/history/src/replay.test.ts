@@ -124,9 +124,13 @@ describe('a recursive delete', () => {
     for (const path of [...all, ...deleted]) directory.write(path, true);
     const [archive, log] = [{ ...(await directory.open()), memoryMax: 200_000 }, new DeleteLog('/')];
     await log.read(archive, undefined);
-    const listed = await deletionsIn(log, { grouped: last !== '/a', order: 'size' }, labelsInDirectory(directory.dir));
+    const { found } = await deletionsIn(
+      log,
+      { grouped: last !== '/a', order: 'size' },
+      labelsInDirectory(directory.dir),
+    );
     const [nodes, previous] = [deleted.length, all.length];
-    expect([log.hasDropped, listed]).toMatchObject([true, [{ path: '/a', nodes, previous }]]);
+    expect([log.hasDropped, found]).toMatchObject([true, [{ path: '/a', nodes, previous }]]);
     const recovery = await recoveryOf(archive, { path: '/a', deletion: previous + 1 });
     expect(recovery).toMatchObject({ at: previous, deleters: [{ nodes }], leftOut: [] });
   });
@@ -151,8 +155,8 @@ describe('a recursive delete', () => {
     const archive = await directory.open();
     const log = new DeleteLog('/');
     await log.read(archive, undefined);
-    const deletions = await deletionsIn(log, { grouped: false, order: 'newest' }, labelsInDirectory(directory.dir));
-    const { tree } = await treeAt(archive, subtreeScope('/a', Infinity), deletions[0].previous);
-    expect([...pathsFrom(tree, deletions[0].path)].sort()).toEqual(['/a', ...children]);
+    const { found } = await deletionsIn(log, { grouped: false, order: 'newest' }, labelsInDirectory(directory.dir));
+    const { tree } = await treeAt(archive, subtreeScope('/a', Infinity), found[0].previous);
+    expect([...pathsFrom(tree, found[0].path)].sort()).toEqual(['/a', ...children]);
   });
 });

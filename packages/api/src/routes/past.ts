@@ -285,6 +285,11 @@ export const pastRoutes = {
       deletions: z.array(deletion),
       next: z.string().nullable().describe('The cursor of the next page, which may be empty; null on the last page'),
       truncated: z.boolean().describe('True if there may be more. Without `next`, a longer `path` finds them'),
+      unattributed: z
+        .int()
+        .describe(
+          'The entries of the searched range that `client` has left out, because their client was not recorded',
+        ),
       gaps,
       restricted,
       unheard: unheardMembers,

@@ -19,6 +19,10 @@ export const t = strings({
     'Older deletions are not listed. Open a deeper path to find them.',
     '更早的删除没有列出，请打开更深的路径查找。',
   ],
+  unattributed: [
+    'Deletions whose client was not recorded are hidden. Clear the client filter to see them.',
+    '未记录客户端的删除没有显示。清除客户端筛选条件即可查看。',
+  ],
   changes: ['Changes', '变更记录'],
   recursive: ['include descendants', '包含所有下级节点'],
   none: ['The retained history has no change here.', '保留的历史中没有这里的变更。'],

@@ -36,6 +36,12 @@ export interface DeletionFilter {
   readonly client?: string | undefined;
 }
 
+export interface DeletionList {
+  readonly found: Deletion[];
+  /** The entries that the filter `client` has left out, because their client was not recorded. */
+  readonly unattributed: number;
+}
+
 function append<K, V>(groups: Map<K, V[]>, key: K, value: V): void {
   if (groups.get(key)?.push(value) === undefined) groups.set(key, [value]);
 }
@@ -97,13 +103,19 @@ async function groupsOf(subtrees: readonly Deletion[], { hasDropped }: DeleteLog
   return entries;
 }
 
-async function isBy({ deleters }: Deletion, client: string, labels: ClientLabels): Promise<boolean> {
+/** Undefined if no deleter matches, but the client of one was not recorded. */
+async function isBy({ deleters }: Deletion, client: string, labels: ClientLabels): Promise<boolean | undefined> {
+  const isSessionId = /^0x[\da-f]+$/.test(client);
+  let isKnown = true;
   for (const { session, zxid } of deleters) {
     if (formatSessionId(session) === client) return true;
+    // Session 0 is the server, which deletes containers and TTL nodes.
+    if (session === 0n) continue;
     const label = await labels.labelAt(session, zxid);
-    if (label && labelMatches(label, client)) return true;
+    if (label === undefined) isKnown = false;
+    else if (labelMatches(label, client)) return true;
   }
-  return false;
+  return isKnown || isSessionId ? false : undefined;
 }
 
 /** `exists` tells which nodes were created again after the end of `log`. By size, consumed items rank last. */
@@ -112,13 +124,18 @@ export async function deletionsIn(
   { grouped, order, until = Infinity, minNodes = 1, client }: DeletionFilter,
   labels: ClientLabels,
   exists?: (path: string) => boolean,
-): Promise<Deletion[]> {
+): Promise<DeletionList> {
   const subtrees = (await subtreesOf(log, grouped, exists)).filter(({ previous }) => previous < until);
   const found: Deletion[] = [];
-  for (const entry of grouped ? await groupsOf(subtrees, log) : subtrees)
-    if (entry.nodes >= minNodes && (client === undefined || (await isBy(entry, client.toLowerCase(), labels))))
-      found.push(entry);
+  let unattributed = 0;
+  for (const entry of grouped ? await groupsOf(subtrees, log) : subtrees) {
+    if (entry.nodes < minNodes) continue;
+    const matches = client === undefined || (await isBy(entry, client.toLowerCase(), labels));
+    if (matches === undefined) unattributed++;
+    else if (matches) found.push(entry);
+  }
   found.sort((a, b) => b.txn.zxid - a.txn.zxid);
-  if (order === 'newest') return found;
-  return found.sort((a, b) => Number(a.kind === 'consumed') - Number(b.kind === 'consumed') || b.nodes - a.nodes);
+  if (order === 'size')
+    found.sort((a, b) => Number(a.kind === 'consumed') - Number(b.kind === 'consumed') || b.nodes - a.nodes);
+  return { found, unattributed };
 }

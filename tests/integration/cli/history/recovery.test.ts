@@ -1,6 +1,6 @@
 // Which deletes a restore without --at reverts, and how the list of deletions shows them.
 
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
@@ -354,4 +354,23 @@ it('ranks, filters and pages the deletions, and restores an entry over HTTP', as
   await enqueue();
   await http.call('POST /history/restore', { body: { ...query, plan: plan.id } });
   expect([await count('/app/q'), await count('/app/rules')]).toEqual([1, 12]);
+});
+
+it('says that a search by client has skipped deletions whose client was not recorded', async () => {
+  const { zk, corral, client, dataDir, http } = await shop();
+  const operator = await client('operator');
+  await zk.delete('/app/q');
+  await corral('history / --deleted');
+  const labels = join(dataDir, 'version-2', 'clients.0');
+  writeFileSync(labels, '');
+  await operator.deleteTree('/app/rules');
+  const { deletions, unattributed } = await http.call('GET /history/deleted', { query: { path: '/', client: 'oper' } });
+  expect([deletions.map(({ path }) => path), unattributed]).toEqual([['/app/rules'], 1]);
+  const byName = await corral('history / --deleted --client oper');
+  expect(byName).toMatchObject({
+    ...failure(1, 'cannot judge 1 deletion'),
+    out: expect.stringContaining('/app/rules'),
+  });
+  for (const { session } of [zk, operator])
+    expect(await corral(`history / --deleted --client ${formatSessionId(session!.id)}`)).toMatchObject({ code: 0 });
 });

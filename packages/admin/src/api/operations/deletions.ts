@@ -50,8 +50,8 @@ export async function deletionsPage(
     if (wider === undefined) break;
     searched = wider;
   }
-  const all = await deletionsIn(searched.log, filter, call.past.labels(), call.past.exists);
-  const listed = all.slice(offset, offset + limit).map(async (deletion) => ({
+  const { found, unattributed } = await deletionsIn(searched.log, filter, call.past.labels(), call.past.exists);
+  const listed = found.slice(offset, offset + limit).map(async (deletion) => ({
     ...(await authorJson(deletion.txn, call)),
     previous: formatZxid(deletion.previous),
     path: deletion.path,
@@ -61,7 +61,7 @@ export async function deletionsPage(
   }));
   const reached = searched.after === oldest ? 0 : searched.after!;
   const older = reached === 0 ? null : cursorOf([reached, 0, 0]);
-  const next = all.length > offset + limit ? cursorOf([upTo, reached, offset + limit]) : older;
+  const next = found.length > offset + limit ? cursorOf([upTo, reached, offset + limit]) : older;
   const truncated = next !== null || searched.log.hasDropped;
-  return { deletions: await Promise.all(listed), next, truncated, gaps: searched.gaps.map(gapJson) };
+  return { deletions: await Promise.all(listed), next, truncated, unattributed, gaps: searched.gaps.map(gapJson) };
 }

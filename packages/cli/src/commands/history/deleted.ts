@@ -3,6 +3,7 @@
 import { DeleteLog, deletionsIn, gapJson, zxidAt, zxidSince } from '@corral/history';
 import type { Deletion, DeletionFilter, Moment } from '@corral/history';
 import { formatZxid } from '@corral/protocol';
+import { ProblemsFound } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { counted, line, lines } from '../../lib/verb.ts';
 import { failOnGaps } from './listing.ts';
@@ -32,8 +33,9 @@ export function listDeletions(invocation: Invocation<DeletedFlags>, path: string
   return withHistory(invocation, async ({ archive, labels, hideProgress }) => {
     const until = flags.until && (await zxidAt(archive, flags.until));
     const gaps = await log.read(archive, await zxidSince(archive, flags.since));
-    const all = await deletionsIn(log, { grouped: globals.output === 'text', ...flags, order, until }, labels);
-    const listed = all.slice((page - 1) * limit, page * limit);
+    const filter = { grouped: globals.output === 'text', ...flags, order, until };
+    const { found, unattributed } = await deletionsIn(log, filter, labels);
+    const listed = found.slice((page - 1) * limit, page * limit);
     // Scripts get the newest entry last, as in the list of changes.
     if (flags.order === undefined && order === 'newest') listed.reverse();
     const rows = await Promise.all(
@@ -51,13 +53,14 @@ export function listDeletions(invocation: Invocation<DeletedFlags>, path: string
       `  ${verbs[row.kind]} ${row.path} (${counted(row.nodes, 'node')})`,
     ];
     hideProgress();
-    const more = all.length - page * limit;
+    const more = found.length - page * limit;
     await report(context, globals.output, {
       value: {
         path,
         deletions: rows,
-        total: all.length,
+        total: found.length,
         truncated: more > 0 || log.hasDropped,
+        unattributed,
         gaps: gaps.map(gapJson),
       },
       rows,
@@ -68,6 +71,11 @@ export function listDeletions(invocation: Invocation<DeletedFlags>, path: string
     const first = rows.at(0);
     if (more > 0) say(`${more} more; --page ${page + 1} continues`);
     if (log.hasDropped) say('there are too many deletes to list the older ones; use a longer path or --since');
+    if (unattributed > 0)
+      throw new ProblemsFound(
+        `--client cannot judge ${counted(unattributed, 'deletion')} whose client was not recorded; ` +
+          'leave it out to see all, or pass a session id',
+      );
     if (first === undefined)
       say(log.missing.length > 0 ? 'no deletion matches these options' : `no deleted node at or below ${path}`);
     else if (globals.output === 'text' && first.kind !== 'consumed') {

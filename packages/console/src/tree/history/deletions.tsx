@@ -173,6 +173,7 @@ export function Deletions({
               more={rows.length > shown.length || of.more ? more : undefined}
               columns={columnsOf(path, rows, onRestore)}
             />
+            {items.some(({ unattributed }) => unattributed > 0) && <p class="extent">{t.unattributed}</p>}
             {!of.more && items.at(-1)!.truncated && <p class="extent">{t.olderDeletions}</p>}
           </>
         )}
