@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { tempDir } from '../../platform/src/testing/temp-dirs.ts';
 import { LabelFiles, labelsInDirectory } from './label-files.ts';
 import { parseLabels } from './label-format.ts';
@@ -15,9 +15,7 @@ const record = { zxid: 0x100010005, session, label };
 function directory(): { dir: string; files: LabelFiles; errors: unknown[] } {
   const dir = tempDir();
   const errors: unknown[] = [];
-  const files = new LabelFiles(dir, (error) => errors.push(error));
-  onTestFinished(() => files.close());
-  return { dir, errors, files };
+  return { dir, errors, files: new LabelFiles(dir, (error) => errors.push(error)) };
 }
 
 it('writes and reads format 1', async () => {
@@ -46,34 +44,6 @@ it('appends after a torn line, and skips lines that it cannot read', async () =>
   writeFileSync(join(dir, 'clients.100010000'), lines.join('\n'));
   files.add(record);
   expect(await files.read(0x100010000)).toEqual([record]);
-});
-
-it('keeps its file open between appends, and soon replaces one that was deleted', async () => {
-  const { dir, files } = directory();
-  const now = vi.spyOn(performance, 'now');
-  onTestFinished(() => now.mockRestore());
-  const appendAt = async (ms: number) => {
-    now.mockReturnValue(ms);
-    files.add(record);
-    await files.flush();
-  };
-  await appendAt(0);
-  rmSync(join(dir, 'clients.100010000'));
-  await appendAt(150);
-  expect(readdirSync(dir)).toEqual([]);
-  await appendAt(2000);
-  expect(await files.read(0x100010000)).toEqual([record]);
-});
-
-it('leaves no file open for a record that comes after it was closed', async () => {
-  const { dir, files } = directory();
-  await files.close();
-  for (const zxid of [1, 2]) {
-    files.add({ zxid, session, label });
-    await files.flush();
-    expect(readdirSync(dir)).toEqual(['clients.0']);
-    rmSync(join(dir, 'clients.0'));
-  }
 });
 
 it('replaces control characters in stored labels', async () => {

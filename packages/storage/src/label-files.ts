@@ -1,29 +1,15 @@
 // The files `clients.<zxid>` in the snapshot directory, each with the client labels (name, address, identities) of one
 // block of zxids. Apache ZooKeeper ignores them. They are not synced to disk, because no write may wait for its label.
 
-import { open } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { newFileMode } from '@corral/platform';
 import { formatLabels, labelBlockOf, parseLabels } from './label-format.ts';
 import type { LabelRecord } from './label-format.ts';
 import { LabelIndex } from './label-index.ts';
 import type { ClientLabels } from './label-index.ts';
-import { onSnapshotDisk, readFile, readdir, rm } from './snapshot-disk.ts';
+import { appendFile, readFile, readdir, rm } from './snapshot-disk.ts';
 
 /** Limit on the client label records that wait for a slow disk. Further ones are dropped. */
 const pendingMax = 100_000;
-/**
- * A file stays open between appends, because each call wakes another thread and delays requests. It is opened again
- * after this time, in case it was deleted or replaced.
- */
-const reopenAfterMs = 2000;
-
-interface OpenFile {
-  readonly block: number;
-  readonly handle: FileHandle;
-  readonly openedAt: number;
-}
 
 const nameOf = (block: number): string => `clients.${block.toString(16)}`;
 
@@ -49,8 +35,6 @@ export class LabelFiles {
   #writing = Promise.resolve();
   /** First zxid of the file that was last appended to successfully. Any other file may end in a torn line. */
   #intact: number | undefined;
-  #open: OpenFile | undefined;
-  #isClosed = false;
 
   constructor(snapDir: string, failed: (error: unknown) => void) {
     this.#dir = snapDir;
@@ -66,18 +50,7 @@ export class LabelFiles {
 
   /** Appends the queued records to their files. Never rejects. */
   flush(): Promise<void> {
-    const appended = this.#inTurn(() => this.#append());
-    return this.#isClosed ? this.#inTurn(() => this.#release()) : appended;
-  }
-
-  /** Flushes, and from now on leaves no file open. Never rejects. */
-  close(): Promise<void> {
-    this.#isClosed = true;
-    return this.flush();
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    return (this.#writing = this.#writing.then(work).catch(this.#failed));
+    return (this.#writing = this.#writing.then(() => this.#append()).catch(this.#failed));
   }
 
   async #append(): Promise<void> {
@@ -86,26 +59,9 @@ export class LabelFiles {
       const text = formatLabels(records.filter(({ zxid }) => labelBlockOf(zxid) === block));
       const separator = block === this.#intact ? '' : '\n';
       this.#intact = undefined;
-      const handle = await this.#handleOf(block);
-      await onSnapshotDisk(() => handle.appendFile(separator + text));
+      await appendFile(join(this.#dir, nameOf(block)), separator + text);
       this.#intact = block;
     }
-  }
-
-  async #handleOf(block: number): Promise<FileHandle> {
-    if (this.#open?.block === block && performance.now() - this.#open.openedAt < reopenAfterMs)
-      return this.#open.handle;
-    await this.#release();
-    const file = join(this.#dir, nameOf(block));
-    const handle = await onSnapshotDisk(async () => open(file, 'a', await newFileMode(file)));
-    this.#open = { block, handle, openedAt: performance.now() };
-    return handle;
-  }
-
-  async #release(): Promise<void> {
-    const handle = this.#open?.handle;
-    this.#open = undefined;
-    if (handle !== undefined) await onSnapshotDisk(() => handle.close());
   }
 
   async read(block: number): Promise<LabelRecord[]> {
@@ -120,8 +76,6 @@ export class LabelFiles {
   }
 
   async removeBefore(first: number): Promise<void> {
-    void this.flush();
-    await this.#inTurn(() => this.#release());
     for (const block of await this.blocks())
       if (block < first) await rm(join(this.#dir, nameOf(block)), { force: true });
     this.index.clear();

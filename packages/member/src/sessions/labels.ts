@@ -86,7 +86,7 @@ export class SessionLabels implements LabelProbe, ClientLabels {
   stop(): Promise<void> {
     this.#stopped.abort();
     clearInterval(this.#sweeping);
-    return this.#store.files.close();
+    return this.#store.files.flush();
   }
 
   /** Deletes the client labels (who wrote) of transactions before `zxid`. Never rejects. */
