@@ -18,7 +18,7 @@ const utilizationMax = 0.8;
 const usedBytes = (): number =>
   getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!.space_used_size;
 
-/** Returns a function that tells whether V8 is marking the whole heap, in small steps. */
+/** The returned function is true while V8 marks the whole heap incrementally. */
 function watchMarking(): () => boolean {
   let isMarking = false;
   new PerformanceObserver((list) => {
