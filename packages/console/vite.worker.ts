@@ -15,13 +15,13 @@ const omissions: readonly Omission[] = [
   // The servers' logs: a scenario has no reader for them.
   { files: /core\/src\//, callee: /(\.#?note|\.noteOnce|^logLearner|^logDisconnect)$/ },
   { files: /core\/src\/zab\//, callee: /^RepeatedNotes$|\brepeated\.(write|try)$/ },
-  { files: /core\/src\/zab\/election\/port\/port-warnings\.ts$/, callee: /^this\.(#log|about)$/ },
+  { files: /core\/src\/zab\/election\/port\/mesh\.ts$/, callee: /^LogThrottle$|^this\.#log\.\w+$/ },
   // What a server measures and records for its metrics and its console.
   { files: /core\/src\//, callee: /\bprobe\??\.measured$|^DecisionTrace$|^this\.trace\.add$/ },
   // The audit log: the simulator's host asks for none.
   { files: /core\/src\/pipeline\/context\/new-context\.ts$/, callee: /^Audit$/ },
   // The lines of the transcript, which only a terminal prints.
-  { files: /sim\/src\/scenario\//, callee: /\btranscript\.log$|^this\.(log|#logZxid)$/ },
+  { files: /sim\/src\/scenario\//, callee: /\btranscript\.(log|statement)$|^this\.#sent$/ },
   // ClickHouse Keeper's writes: no statement sends one.
   { files: /core\/src\/pipeline\/keeper\/prepare\.ts$/, callee: /^prepareAll$/ },
 ];
