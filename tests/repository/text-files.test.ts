@@ -74,6 +74,7 @@ it('nothing else looks for a byte order mark, or decodes UTF-16', () => {
   const sniffs = /['"]utf-?16[lb]e|\bisUtf16|\\xff\\xfe|fffe0|efbbbf|\[0\] (===|>=|<) 0xf[ef]\b|@exodus\/bytes/i;
   expect([...sources].filter(([, source]) => sniffs.test(source)).map(([file]) => file)).toEqual([
     'security/src/store-formats.ts', // JKS hashes its password in UTF-16
+    'text/src/code-pages.ts', // only encodes
     'text/src/decode.ts',
   ]);
 });

@@ -33,6 +33,9 @@ describe.runIf(process.platform === 'linux').each<[string, string | Buffer, stri
   ['a Latin-1 locale', 'd\\u00e9', latin1('dé'), 'dé'],
   ['a blank in a Latin-1 locale', 'd\u00a0', 'd\u00a0', 'd'],
   ['a GBK locale', '\\u6570/d', latin1('\u00ca\u00fd/d'), '数/d'],
+  ['GBK, saved again as UTF-8', '中文/d', 'ÖÐÎÄ/d', '中文/d'],
+  ['GBK in the C locale, saved again as UTF-8', '中文', '????', '中文'],
+  ['Cyrillic, saved again as UTF-8', 'база', 'áàçà', 'база'],
 ])('a path with %s', (_, written, inJava, inCorral) => {
   const line = (start: string): Buffer => Buffer.concat([Buffer.from(start), Buffer.from(written)]);
 

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve, sep } from 'node:path';
 import { newestLogFile, rosterFile } from '@corral/core';
-import { unicodeEscapes } from '@corral/text';
+import { inCodePages, unicodeEscapes } from '@corral/text';
 import type { Draft } from './draft.ts';
 import { meaningOf } from './names.ts';
 import { PropertySyntaxError, parseJavaProperties } from './properties.ts';
@@ -74,7 +74,7 @@ function checkDirectory({ sources, problems, notices }: Draft, name: Directory, 
   // Earlier releases read a Latin-1 file as UTF-8. A flag may have been copied from ZooKeeper's file.
   const misread = [Buffer.from(own, 'latin1').toString(), Buffer.from(own).toString('latin1')];
   const others = [
-    ...java.flatMap((one) => placesOf(one, cwd)),
+    ...[...java, ...beforeUtf8(own)].flatMap((one) => placesOf(one, cwd)),
     ...misread.map((one) => Buffer.from(resolve(cwd, one))),
   ];
   const isInUse = (dir: Buffer): boolean => (existsSync(inside(used)) ? hasData(dir) : existsSync(inside(dir)));
@@ -90,6 +90,10 @@ function checkDirectory({ sources, problems, notices }: Draft, name: Directory, 
     );
   return true;
 }
+
+/** How Java read a path if its file was in a code page, until Corral's error told the user to save it as UTF-8. */
+const beforeUtf8 = (path: string): string[] =>
+  path.search(nonAscii) < 0 ? [] : inCodePages(path).map((bytes) => Buffer.from(bytes).toString('latin1'));
 
 /** A server that has run without such a file does not use it, and must keep starting. */
 function checkFiles({ values, sources, problems, notices }: Draft, inJava: Paths, cwd: string): void {

@@ -1,3 +1,4 @@
+export { inCodePages } from './code-pages.ts';
 export {
   EncodingError,
   decodeCommented,

@@ -1,5 +1,6 @@
 // Wherever ZooKeeper puts its data, in any locale, Corral finds it or refuses to start.
 
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -41,6 +42,23 @@ const templates = [
 
 const texts = templates.flatMap((template) => pieces.map((piece) => `${template.replace('%', piece)}\nclientPort=1\n`));
 
+/** Corral refuses a file in these encodings, so its user saves it as UTF-8 after ZooKeeper has run. */
+const resaved = [
+  ['GBK', '数据'],
+  ['GBK', '软件/中心'],
+  ['BIG5', '資料'],
+  ['SHIFT_JIS', 'データ'],
+  ['EUC-KR', '자료'],
+  ['CP1251', 'данные'],
+  ['CP1252', 'café€'],
+  ['ISO-8859-1', 'données'],
+].flatMap(([encoding, name]) =>
+  [`dataDir=@/${name}`, `dataDir=@/d\ndataLogDir=@/${name}`].map((lines) => ({
+    text: `${lines}\nclientPort=1\n`,
+    encoding,
+  })),
+);
+
 function outcomeOf(file: string, cwd: string): string {
   try {
     const { dataDir, dataLogDir } = loadConfig({ argv: [file], env: {}, cwd }).config;
@@ -70,13 +88,22 @@ test.each(['C.UTF-8', 'C', 'de_DE.ISO-8859-1', 'zh_CN.GBK'])(
         return { text, encoding, file: join(dir, 'zoo.cfg') };
       }),
     );
+    const converted = resaved.map(({ text, encoding }, at) => {
+      const dir = join(top, `resaved-${at}`);
+      const input = text.replaceAll('@', dir);
+      mkdirSync(dir);
+      writeFileSync(join(dir, 'zoo.cfg'), execFileSync('iconv', ['-f', 'UTF-8', '-t', encoding], { input }));
+      return { text: input, encoding, file: join(dir, 'zoo.cfg') };
+    });
+    const all = [...cases, ...converted];
     const classpath = await javaCompile(asset('tests/compat/configurations/Directories.java'), await apacheClasspath());
     const env = { LC_ALL: locale, ...(language !== 'C' && { LOCPATH: top }) };
-    const printed = await run('java', ['-cp', classpath, 'Directories', ...cases.map(({ file }) => file)], {
+    const printed = await run('java', ['-cp', classpath, 'Directories', ...all.map(({ file }) => file)], {
       env,
       cwd: top,
     });
-    const results = cases
+    for (const { file, text } of converted) writeFileSync(file, text);
+    const results = all
       .filter(({ file }) => printed.includes(`runs ${file}\n`))
       .map(({ file, ...rest }) => ({ ...rest, outcome: outcomeOf(file, top) }));
     expect(results.filter(({ outcome }) => outcome === 'overlooks').map((one) => JSON.stringify(one))).toEqual([]);
