@@ -1,7 +1,6 @@
 // Wherever ZooKeeper puts its data, in any locale, Corral finds it or refuses to start.
 
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ConfigError, loadConfig } from '@corral/config';
@@ -88,13 +87,15 @@ test.each(['C.UTF-8', 'C', 'de_DE.ISO-8859-1', 'zh_CN.GBK'])(
         return { text, encoding, file: join(dir, 'zoo.cfg') };
       }),
     );
-    const converted = resaved.map(({ text, encoding }, at) => {
+    const converted = [];
+    for (const [at, { text, encoding }] of resaved.entries()) {
       const dir = join(top, `resaved-${at}`);
-      const input = text.replaceAll('@', dir);
+      const [file, inUtf8] = [join(dir, 'zoo.cfg'), join(dir, 'utf8.cfg')];
       mkdirSync(dir);
-      writeFileSync(join(dir, 'zoo.cfg'), execFileSync('iconv', ['-f', 'UTF-8', '-t', encoding], { input }));
-      return { text: input, encoding, file: join(dir, 'zoo.cfg') };
-    });
+      writeFileSync(inUtf8, text.replaceAll('@', dir));
+      await run('iconv', ['-f', 'UTF-8', '-t', encoding, '-o', file, inUtf8]);
+      converted.push({ text, encoding, file, inUtf8 });
+    }
     const all = [...cases, ...converted];
     const classpath = await javaCompile(asset('tests/compat/configurations/Directories.java'), await apacheClasspath());
     const env = { LC_ALL: locale, ...(language !== 'C' && { LOCPATH: top }) };
@@ -102,7 +103,7 @@ test.each(['C.UTF-8', 'C', 'de_DE.ISO-8859-1', 'zh_CN.GBK'])(
       env,
       cwd: top,
     });
-    for (const { file, text } of converted) writeFileSync(file, text);
+    for (const { file, inUtf8 } of converted) renameSync(inUtf8, file);
     const results = all
       .filter(({ file }) => printed.includes(`runs ${file}\n`))
       .map(({ file, ...rest }) => ({ ...rest, outcome: outcomeOf(file, top) }));
