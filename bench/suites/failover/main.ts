@@ -101,7 +101,9 @@ const ensembles = new SideBySide();
 // Every ensemble of a step waits for the longest trial.
 for (const isBrief of [true, false]) {
   const alike = trials.filter((trial) => trial.isBrief === isBrief);
-  await ensembles.run(lanesOf(alike, together));
+  // Each subject has a lane of its own, so there may be more lanes than room.
+  const lanes = lanesOf(alike, together);
+  while (lanes.length > 0) await ensembles.run(lanes.splice(0, together));
 }
 const { runs, busyShares } = ensembles;
 
