@@ -41,16 +41,6 @@ test('an export, a delete and a restore list all their nodes', async ({ zk }) =>
   await listsAll(tab, 451);
 });
 
-test('the pages of two different plans are not mixed', async ({ zk }) => {
-  await fill(zk, '/busy', 250);
-  const tab = await open('tree?path=/busy');
-  await tab.button('Delete').click();
-  await tab.sees('Showing 200 of 251');
-  await zk.create('/busy/late');
-  await tab.button('Load more').click();
-  await listsAll(tab, 252);
-});
-
 test('the review and the conflict of a long line show the edit, and all of the line on request', async ({ zk }) => {
   const line = 'word '.repeat(100_000);
   await zk.create('/line', line);
@@ -108,4 +98,5 @@ test('a plan that changes while more is loaded says so, and needs a new confirma
   await tab.page.locator('dialog [role=alert] button').click();
   await tab.sees('Showing 200 of 252', 'dialog');
   expect(await confirmation.inputValue()).toBe('');
+  await listsAll(tab, 252);
 });

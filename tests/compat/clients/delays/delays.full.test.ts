@@ -2,7 +2,7 @@
 
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@corral/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { startAs } from '../../../harness/fixtures.ts';
@@ -41,9 +41,12 @@ async function runOurs(hosts: string, load: string): Promise<string> {
     );
   const over = sleep(runMs);
   const endsAt = performance.now() + runMs;
-  for (let left = Number(count); left > 0 && performance.now() < endsAt; left--)
+  for (let left = Number(count); left > 0 && performance.now() < endsAt; left--) {
     if (kind === 'wait') await send();
     else void send();
+    // On a busy machine, all calls in one turn would keep this process from pinging for a session timeout.
+    if (left % 500 === 0) await nextTurn();
+  }
   await over;
   const output = [...lines, `${load} answered ${answered}`].join('\n');
   await zk.close();
