@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { changes, connect } from '@corral/client';
 import type { Client } from '@corral/client';
-import { logFilesIn } from '@corral/core';
+import { logFilesIn, snapshotsIn } from '@corral/core';
 import { Purger } from '@corral/storage';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Ensemble } from '../../harness/ensemble.ts';
@@ -66,7 +66,10 @@ class Campaign {
   async replay(member: Server): Promise<void> {
     const at = this.random.below(this.followed.length);
     const { position: after, zxid } = this.followed[at];
-    const found = await changeLines([urlOf(member)], '/a', { after }).catch((error: unknown) => error);
+    // The ACLs before the oldest snapshot are unknown, so only the superuser sees those values.
+    const hasAcls = snapshotsIn(readdirSync(dirOf(member)))[0].zxid <= zxid;
+    const options = hasAcls ? { after } : { after, authorization: 'digest super:test' };
+    const found = await changeLines([urlOf(member)], '/a', options).catch((error: unknown) => error);
     const isRetained = logFilesIn(readdirSync(dirOf(member)))[0].zxid <= zxid;
     if (Array.isArray(found) || isRetained) expect(found).toEqual(this.expected.slice(at + 1));
     else expect(found).toMatchObject({ code: 'Compacted' });
@@ -118,7 +121,8 @@ const faults: Record<string, (campaign: Campaign, leader: Server) => Promise<unk
 };
 
 test(`every reader gets exactly the committed changes, or is told of the gap (SEED=${seed})`, async () => {
-  const ensemble = await startEnsemble(3, { settings: { snapCount: 400, commitLogCount: 500 } });
+  const superuser = { 'DigestAuthenticationProvider.superDigest': 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=' };
+  const ensemble = await startEnsemble(3, { settings: { snapCount: 400, commitLogCount: 500, ...superuser } });
   const campaign = new Campaign(ensemble);
   const { expected, followed, random } = campaign;
   const ended = new AbortController();
