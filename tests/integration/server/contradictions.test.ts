@@ -200,8 +200,8 @@ function brokenRule(what: Case): string | undefined {
       )
     )
       return `it does not say what to do: ${text}`;
-    // Before refusing, startup may already have added epoch files, their copies and the log marker.
-    const isAdded = (name: string) => !before.has(name) && /(Epoch\.copy|newestLog)$/.test(name);
+    // Before refusing, startup may already have added epoch files, their copies, the log marker and the record of a takeover.
+    const isAdded = (name: string) => !before.has(name) && /(Epoch\.copy|newestLog|takeover.upTo)$/.test(name);
     const changed = [...after].filter(
       ([name, hash]) => before.get(name) !== hash && !name.endsWith('Epoch') && !isAdded(name),
     );
