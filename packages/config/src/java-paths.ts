@@ -91,7 +91,7 @@ function checkDirectory({ sources, problems, notices }: Draft, name: Directory, 
   return true;
 }
 
-/** How Java read a path if its file was in a code page, until Corral's error told the user to save it as UTF-8. */
+/** Java's readings of a path in a file that has since been converted from a code page to UTF-8, as Corral requires. */
 const beforeUtf8 = (path: string): string[] =>
   path.search(nonAscii) < 0 ? [] : inCodePages(path).map((bytes) => Buffer.from(bytes).toString('latin1'));
 
