@@ -72,11 +72,29 @@ function credentialsOf(settings: Settings) {
 const withThreads = await threaded();
 const credentials = credentialsOf(withThreads);
 
+/** The memory of `servers` once it has stopped falling. The log frees its spare buffers a little in every tick. */
+async function settledBytes(...servers: Server[]): Promise<number[]> {
+  const measure = () => Promise.all(servers.map(usedBytes));
+  let used = await measure();
+  await until(
+    async () => {
+      const before = used;
+      await sleep(2 * shippedTimeouts.tickTime);
+      used = await measure();
+      return used.every((bytes, at) => before[at] - bytes < 100_000);
+    },
+    { timeoutMs: 120_000 },
+  );
+  return used;
+}
+
+type Measure = (isRepeated: boolean) => Promise<number>;
+
 /** Shared buffers also come and go, so a measurement may be repeated. What a connection keeps shows every time. */
-async function expectBetween(min: number, max: number, what: string, measure: () => Promise<number>): Promise<void> {
+async function expectBetween(min: number, max: number, what: string, measure: Measure): Promise<void> {
   const isRight = (bytes: number): boolean => bytes > min && bytes < max;
   const seen: number[] = [];
-  while (seen.length < 6 && !seen.some(isRight)) seen.push(Math.round(await measure()));
+  while (seen.length < 6 && !seen.some(isRight)) seen.push(Math.round(await measure(seen.length > 0)));
   expect.soft(seen.some(isRight), `${what}: ${seen.join(', ')} bytes`).toBe(true);
 }
 
@@ -102,10 +120,12 @@ test.for(clients.slice(0, isFull ? undefined : 2))('$name keeps no more than the
 
   // Closing a session also takes memory, for its transaction and its record. That can outweigh an idle connection.
   for (const [way, work] of Object.entries(ways))
-    await expectBetween(-3000, client.bytesMax, way, async () => {
+    await expectBetween(-3000, client.bytesMax, way, async (isRepeated) => {
       const wires = await times(clientCount, () => Wire.open(port, { timeout, socket: socketOf() }));
       await Promise.all(wires.map(work));
       await (await Wire.open(port)).close(); // the log frees its buffers at the next write
+      // The slower the machine, the more often a tick falls between the two readings. Waiting takes seconds.
+      if (isRepeated) await settledBytes(server);
       const withClients = await usedBytes(server);
       await Promise.all(wires.map((wire) => wire.close()));
       await until(async () => (await metric(server, 'num_alive_connections')) <= 1);
@@ -162,20 +182,10 @@ test.runIf(isFull)('the links between members keep no burst', async () => {
     await wire.close();
   }
 
-  // The log frees its spare buffers a little in every tick.
-  const both = () => Promise.all([leader, observer].map(usedBytes));
-  let linked = await both();
-  await until(
-    async () => {
-      const before = linked;
-      await sleep(2 * shippedTimeouts.tickTime);
-      linked = await both();
-      return linked.every((bytes, at) => before[at] - bytes < 100_000);
-    },
-    { timeoutMs: 120_000 },
-  );
+  const linked = await settledBytes(leader, observer);
   await follower.stop('SIGKILL');
   await until(async () => (await leader.mode()) === null && (await observer.mode()) === null);
-  const freed = (await both()).map((bytes, at) => linked[at] - bytes);
+  const unlinked = await Promise.all([leader, observer].map(usedBytes));
+  const freed = unlinked.map((bytes, at) => linked[at] - bytes);
   expect(Math.max(...freed)).toBeLessThan(1_000_000);
 });
