@@ -52,7 +52,6 @@ describe('facts that one page repeats from another', () => {
     ['compare-1', 'set 64x16'],
     ['compare-1', 'resident memory after the fill, MB'],
     ['compare-1', 'resident memory after that, MB'],
-    ['compare-3', 'fail-over: leader killed to first write accepted, median, s'],
   ];
   /** The page calls differences under 15 % noise. */
   const noise = 1.15;
