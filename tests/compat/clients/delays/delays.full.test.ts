@@ -59,6 +59,10 @@ const nodeHome = await npmInstall('node-zookeeper-client', ['node-zookeeper-clie
 const kazoo = await kazooProgram('clients/delays/delayed.py');
 const go = await goProgram('clients/go/delayed/main.go');
 
+/** It has one thread, and needs seconds to queue the writes. In one process, the later loads would lose that time. */
+const runNodeClient = (hosts: string, load: string): Promise<string> =>
+  run(process.execPath, [source('delays/delayed.mjs'), nodeHome, hosts, `${timeoutMs}`, `${runMs}`, load]);
+
 /** Returns a connect string. It has three entries, because kazoo divides its timeout for a blocked write by their number. */
 async function serve(role: Role, more: Record<string, string | number> = {}): Promise<string> {
   const budgets = { 'budget.perIdentity': 100, 'budget.bytesPerIdentity': 100_000 };
@@ -73,14 +77,16 @@ const answered = (output: string, load: string): number =>
   Number(new RegExp(`^${load} answered (\\d+)`, 'm').exec(output)?.[1]);
 const countOf = (load: string): number => Number(load.split(',')[1]);
 
-const ours = async (hosts: string) => (await Promise.all(loads.map((load) => runOurs(hosts, load)))).join('\n');
+const eachLoad = (runLoad: (hosts: string, load: string) => Promise<string>) => async (hosts: string) =>
+  (await Promise.all(loads.map((load) => runLoad(hosts, load)))).join('\n');
+
 const clients = [
   ['Java', 'leader', foreign(await javaProgram('clients/delays/Delayed.java'))],
   ['the newest kazoo', 'standalone', foreign(kazoo)],
   ['kazoo 2.8', 'follower', foreign([oldKazoo, [source('delays/delayed.py')]])],
   ['go-zookeeper', 'follower', foreign(go)],
-  ['node-zookeeper-client', 'standalone', foreign([process.execPath, [source('delays/delayed.mjs'), nodeHome]])],
-  ['Corral', 'observer', ours],
+  ['node-zookeeper-client', 'standalone', eachLoad(runNodeClient)],
+  ['Corral', 'observer', eachLoad(runOurs)],
 ] as const;
 
 test.each(clients)('delayed clients of %s stay connected (%s)', async (_, role, runLoads) => {
